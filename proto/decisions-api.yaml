@@ -943,9 +943,9 @@ components:
                 drift: {type: number, description: "0, except in records of 0.3.0 and earlier: for an ordinary rise."}
                 rises: {type: number, description: "0, except in those records: after rises that the forecast missed."}
                 losses: {type: number, description: "0, except in those records: after replicas were lost."}
-                error: {type: number, description: "The forecast without the margin, times `gain`, times `forecast_error`."}
+                error: {type: number, description: "The whole margin."}
             forecast_error: {type: number, minimum: 0, description: The mean relative distance of the load from the forecast of one startup time earlier.}
-            burst_floor: {type: number, description: "The load of recurring bursts, which the forecast does not go below."}
+            burst_floor: {type: number, description: "The tuned minimum, which the forecast does not go below."}
             horizon_s: {type: number, minimum: 0}
             traffic_disagrees: {type: boolean, description: The last traffic reading contradicts the engines and is ignored.}
             waiting: {type: number, minimum: 0, description: Requests that wait in front of the role. Absent without a source.}
@@ -959,7 +959,7 @@ components:
             attainment: {type: number, description: "Recent SLO attainment, 0 to 1."}
             attainment_source: {$ref: '#/components/schemas/AttainmentSource'}
             estimated_attainment: {type: number, description: "The estimate from FPMs and unserved demand, also while `attainment` is measured."}
-            gain: {type: number, description: "The factor on the forecast error, 0 to 6. It integrates the misses beyond the error budget."}
+            gain: {type: number, description: "The margin over the forecast error."}
             learned_limit: {type: number, description: "The share of its modelled capacity that a replica serves, as a trial has shown. `utilization` includes it."}
             extrapolated_from: {type: number, description: "The largest lasting batch, if the stated capacity needs a much larger one."}
             rps_min: {type: number, description: "With `extrapolated_from`: the most requests/s that a replica has served in time."}
@@ -1018,6 +1018,21 @@ components:
         reference_pool: {type: string, description: The stages up to `hold` count replicas of this pool.}
         without_pool: {type: integer, minimum: 0, description: Workers in no pool.}
         in_two_pools: {type: integer, minimum: 0, description: Workers in two pools.}
+        tuning:
+          type: object
+          description: The candidate that the backtest has chosen, and what it would have achieved.
+          required: [forecast, margin, window_s, minimum, tested_s, attainment, replicas, reaches_setting]
+          additionalProperties: false
+          properties:
+            forecast: {type: string, enum: [level, period, trend, yesterday, last_week]}
+            margin: {type: number, minimum: 0, description: As a share of the forecast.}
+            window_s: {type: number}
+            minimum: {type: integer, minimum: 0}
+            tested_s: {type: number, description: "Older load counts less, so this approaches 3 days."}
+            attainment: {type: number, minimum: 0, maximum: 1, description: Without the misses that replicas do not prevent.}
+            replicas: {type: number, description: The mean.}
+            reaches_setting: {type: boolean}
+            replicas_to_reach: {type: number, description: "If it does not, the mean of the cheapest candidate that does."}
         obstacles:
           type: array
           description: What the inventories of the role or its pools report.

@@ -27,12 +27,12 @@ PURE = {
     "decision": {"core"},
     "global": {"core"},
     "sim": {"core"},
-    "plan": {"model", "forecast", "profile", "core"},
+    "plan": {"model", "forecast", "backtest", "profile", "core"},
     "budget": {"plan", "wire", "core"},
     "trial": {"sim", "plan", "profile", "core"},
     "replay": {"plan", "budget", "decision", "wire", "core"},
     "report": {"plan", "model", "wire", "core"},
-    "backtest": {"wire", "core"},
+    "backtest": {"forecast", "wire", "core"},
     "usage": {"backtest", "wire", "core"},
 }
 _ADAPTER = {"port", "net", "core", "wire"}

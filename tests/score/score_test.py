@@ -83,7 +83,7 @@ class Command(unittest.TestCase):
         self.assertEqual(self.folder.files(), self.first_files)
 
     def test_an_unknown_rule_or_class_is_an_error_that_lists_the_known_ones(self):
-        self.expect(self.folder.score("--without", "luck"), 2, "burst_floor")
+        self.expect(self.folder.score("--without", "luck"), 2, "tuned_minimum")
         self.expect(self.folder.score(group="luck"), 2, "There is no class luck", "tenants")
 
     def test_a_missing_or_cut_off_file_is_an_error_with_its_remedy(self):

@@ -251,7 +251,7 @@ TEST_CASE("field: a load that rises through the burst floor is forecast") {
     }
 }
 
-TEST_CASE("field: the burst floor ends after the bursts") {
+TEST_CASE("field: the minimum for bursts ends after them") {
     Setup s = field_fleet({}, 2);
     support::set_bursts(s, 7, 2.0, {11.0, 14.0}, {30.0, 60.0}, {200.0, 400.0});
     s.fleet.traffic.trace.entries.push_back({Seconds{2400}, Seconds{3600}, 2.0 * 3600, 2000.0, 100.0});

@@ -86,11 +86,11 @@ class Checkpoints(WithCopy):
                 for role, load in loads.items():
                     self.assertAlmostEqual(stages[role]["demand"]["load"], load, delta=0.15 * load)
 
-    def test_the_burst_floor_survives(self):
+    def test_the_tuning_begins_in_place_of_the_burst_floor(self):
         stages = self.continued("burst-disagg/journal").run(60, rps=15)
-        for role, floor, replicas in (("prefill", 3.78, 4), ("decode", 4.17, 5)):
-            self.assertAlmostEqual(stages[role]["demand"]["burst_floor"], floor, delta=0.1 * floor)
-            self.assertGreaterEqual(stages[role]["recommend"]["replicas"], replicas)
+        for role in ("prefill", "decode"):
+            self.assertEqual(stages[role]["tuning"]["minimum"], 0)
+            self.assertGreaterEqual(stages[role]["recommend"]["replicas"], 2)
 
     def test_the_open_trial_survives(self):
         trial = self.continued("trial-agg/journal").run(5, rps=40, rejected_share=0.3)["decode"]["trial"]

@@ -14,7 +14,6 @@ class Revision12(stored_test.WithCopy):
     folder = "v10-pipeline-12"
     sha256 = "316b0b3a02aff7bd012a5ef5b6e69eae774bc0cffc57ab63fb912c9090406a80"
     journals = (("trial-agg", 1018, 405), ("burst-disagg", 3211, 902))
-    gains = (("prefill", 1.44), ("decode", 1.07))
 
     def test_the_files_are_unchanged(self):
         files = sorted((HERE / self.folder).rglob("*.xz"))
@@ -28,19 +27,19 @@ class Revision12(stored_test.WithCopy):
                 if "written by policy pipeline" not in " ".join(result["warnings"]):
                     self.assertEqual(result["summary"]["effects_verified"], effects)
 
-    def test_the_gain_of_each_role_survives(self):
-        """The last segment has no FPMs, so the gains come from its checkpoint."""
+    def test_the_load_of_each_role_survives(self):
+        """The last segment has no FPMs, so the loads come from its checkpoint."""
         last = self.unpack(f"{self.folder}/burst-disagg")[-1]
         stages = Continued(DYNAPLAN, last, {"prefill": [1, 2, 12, 15], "decode": [3, 4, 16, 19, 20]}).run(5, rps=15)
-        for role, gain in self.gains:
-            self.assertAlmostEqual(stages[role]["capacity"]["gain"], gain, delta=0.02)
+        for role in ("prefill", "decode"):
+            self.assertGreater(stages[role]["demand"]["load"], 1)
+            self.assertGreater(stages[role]["demand"]["forecast_error"], 0.025)
 
 
 class WithLaterGain(Revision12):
     folder = "v10-pipeline-12-gain"
     sha256 = "2b6d7f08388767f0a1cbf14b36e7d33b6a0ded5ecba659931773b30fd174e87c"
     journals = (("trial-agg", 1018, 402), ("burst-disagg", 3211, 900))
-    gains = (("prefill", 2.38), ("decode", 2.09))
 
 
 if __name__ == "__main__":

@@ -29,9 +29,9 @@ void add_sizing_metrics(observe::Exposition& out, const std::optional<Diagnostic
     family("dynaplan_forecast_error_ratio",
            "Mean relative distance of the load from the forecast of one startup time earlier.",
            [&](std::string_view role, const Stages& s) { sample_if_set(role, s.demand.forecast_error); });
-    family("dynaplan_burst_floor_replicas", "Load of recurring bursts, which the forecast does not go below.",
+    family("dynaplan_burst_floor_replicas", "The minimum that the backtest has chosen.",
            [&](std::string_view role, const Stages& s) { sample_if_set(role, s.demand.burst_floor); });
-    family("dynaplan_error_budget_gain", "Factor on the forecast error that gives the margin.",
+    family("dynaplan_error_budget_gain", "The margin over the forecast error.",
            [&](std::string_view role, const Stages& s) { sample_if_set(role, s.capacity.gain); });
     family("dynaplan_learned_limit_ratio",
            "Share of its modelled capacity that a replica serves, as a trial has shown.",

@@ -1,6 +1,5 @@
-// A shadow of the default policy: the level of the load, a margin of the gain times the error of that
-// forecast, the headroom, and a scale-down window. It leaves out trends, periods, the burst floor and trials.
-// `build/tests/backtest_table` shows how close that comes to a closed loop.
+// A shadow of the default policy: its forecasts and its tuner, without trials and without the replicas for a
+// backlog. `build/tests/backtest_table` shows how close that comes to a closed loop.
 #pragma once
 
 #include "backtest/shadow_fleet.hpp"

@@ -48,9 +48,6 @@ double Series::missed() const {
     return work > 0.0 ? late / work : 0.0;
 }
 
-double Series::error_budget() const {
-    constexpr double least_budget = 1e-5;
-    return std::max(1.0 - attainment, least_budget);
-}
+double Series::error_budget() const { return std::max(1.0 - attainment, least_error_budget); }
 
 }  // namespace dynaplan::backtest

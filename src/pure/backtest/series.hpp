@@ -7,6 +7,8 @@
 
 namespace dynaplan::backtest {
 
+inline constexpr double least_error_budget = 1e-5;
+
 struct Series {
     struct Point {
         Step step;

@@ -9,18 +9,22 @@ double ShadowQueue::serve(double demand, double ready, double seconds) {
     constexpr double patience_s = 60.0;        // of a client in a queue
     constexpr double late_wait_s = 1.0;        // batches absorb part of a shorter wait
     if (!(ready > 0.0)) return demand > 0.0 ? 1.0 : 0.0;
-    if (waiting_ <= 0.0 && demand <= ready) return 0.0;
+    if (waiting <= 0.0 && demand <= ready) return 0.0;
     const double growth = demand > ready ? demand - ready : demand - full_batch_factor * ready;
-    const double before = waiting_;
-    waiting_ = std::clamp(before + growth * seconds, 0.0, patience_s * ready);
+    const double before = waiting;
+    waiting = std::clamp(before + growth * seconds, 0.0, patience_s * ready);
     // A queue that is worked off delays only the requests until then.
-    const double lasting = waiting_ > 0.0 ? 1.0 : std::min(1.0, before / (-growth * seconds));
-    return lasting * std::min(1.0, (before + waiting_) / 2.0 / ready / late_wait_s);
+    const double lasting = waiting > 0.0 ? 1.0 : std::min(1.0, before / (-growth * seconds));
+    return lasting * std::min(1.0, (before + waiting) / 2.0 / ready / late_wait_s);
 }
 
-Course::Course(const Series& series, Role role, double load_factor) : startup_s{series.startup_s} {
+double demand_of(double load, double load_factor, double headroom) {
     constexpr double peak_share = 0.5;  // of the headroom; the load is a mean, and its own noise is the rest
-    constexpr double longest_gap_s = 60.0;  // after a shorter one, the load is about what it was
+    return load_factor * load + peak_share * headroom * std::sqrt(load);
+}
+
+Course::Course(const Series& series, Role role, double factor)
+    : startup_s{series.startup_s}, load_factor{factor} {
     moments.reserve(series.points.size());
     for (const Series::Point& point : series.points) {
         const RoleTerms& terms = point.role[role];
@@ -35,7 +39,7 @@ Course::Course(const Series& series, Role role, double load_factor) : startup_s{
                                                           : moments.back().load;
         moments.push_back({.seconds = point.step.seconds,
                            .load = load,
-                           .demand = load_factor * load + peak_share * terms.headroom * std::sqrt(load),
+                           .demand = demand_of(load, load_factor, terms.headroom),
                            .seen = seen,
                            .headroom = terms.headroom,
                            .minimum = std::ceil(terms.minimum),

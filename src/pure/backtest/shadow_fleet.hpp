@@ -20,7 +20,18 @@ public:
         while (kept_.size() > first_ && !Order{}(kept_.back().first, value)) kept_.pop_back();
         kept_.emplace_back(value, until);
         while (first_ + 1 < kept_.size() && kept_[first_].second <= after) ++first_;
+        if (2 * first_ > kept_.size())
+            kept_.erase(kept_.begin(), kept_.begin() + static_cast<std::ptrdiff_t>(std::exchange(first_, 0)));
         return kept_[first_].first;
+    }
+    void scale(double factor) {
+        for (auto& [value, until] : kept_) value *= factor;
+    }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(kept_, first_);
+        if constexpr (Archive::reading) first_ = std::min(first_, kept_.size());
     }
 
 private:
@@ -29,20 +40,28 @@ private:
 };
 
 // The work that waits for a role's replicas.
-class ShadowQueue {
-public:
+struct ShadowQueue {
     // Returns the share of the work of this time that misses its targets.
     double serve(double demand, double ready, double seconds);
 
-private:
-    double waiting_ = 0.0;  // replica-seconds
+    double waiting = 0.0;  // replica-seconds
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(waiting);
+    }
 };
+
+inline constexpr double longest_gap_s = 60.0;  // after a shorter one, the load is about what it was
+
+// The load with a calibration's factor, and with the peaks of random arrivals.
+[[nodiscard]] double demand_of(double load, double load_factor, double headroom);
 
 // One role's part of a point of a series. Loads are in replicas.
 struct Moment {
     double seconds = 0.0;
     double load = 0.0;
-    double demand = 0.0;  // the load with the calibration's factor, and with the peaks of random arrivals
+    double demand = 0.0;  // see demand_of
     double seen = 0.0;    // the load that an autoscaler knows when the moment begins
     double headroom = 0.0;
     double minimum = 0.0;
@@ -54,10 +73,11 @@ struct Moment {
 };
 
 struct Course {
-    Course(const Series&, Role, double load_factor);
+    Course(const Series&, Role, double factor);
 
     std::vector<Moment> moments;  // one for each point
     double startup_s = 0.0;
+    double load_factor = 1.0;
     double work = 0.0;  // replica-seconds of the load
 };
 

@@ -35,7 +35,7 @@ struct PlannerConfig {
     // Pipeline policy only.
     double slo_attainment = 99.0;              // percent of requests
     std::optional<double> target_utilization;  // percent; empty: set by feedback
-    Seconds scale_down_window{0.0};            // 0: derived from the start-up time
+    Seconds scale_down_window{0.0};            // 0: tuned
     double scale_down_rate = 50.0;             // percent of a role's replicas per minute
     Seconds startup_time{120.0};               // assumed until it has been measured
 

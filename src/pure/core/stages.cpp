@@ -10,6 +10,10 @@ std::string_view to_string(DemandBasis basis) {
                              "traffic", "unserved", "bursts"});
 }
 
+std::string_view to_string(ForecastKind kind) {
+    return enum_name(kind, {"level", "period", "trend", "yesterday", "last_week"});
+}
+
 Reason order_reason(Symptom symptom) {
     switch (symptom) {
         case Symptom::late_requests: return Reason::latency_breach;

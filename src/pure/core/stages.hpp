@@ -11,6 +11,7 @@
 #include "core/engine.hpp"
 #include "core/pools.hpp"
 #include "core/reasons.hpp"
+#include "core/tuning.hpp"
 #include "core/units.hpp"
 
 namespace dynaplan {
@@ -71,7 +72,7 @@ struct MarginParts {
     double drift = 0.0;  // these three are 0, and stay for the programs that read them
     double rises = 0.0;
     double losses = 0.0;
-    double error = 0.0;  // the forecast, times the gain, times the forecast error
+    double error = 0.0;  // the whole margin
 };
 
 // Load is measured in replicas: a load of 1 fills one replica up to its bottleneck.
@@ -85,10 +86,9 @@ struct DemandResult {
     std::optional<double> rejected_rps{};
     std::optional<double> margin{};  // the part of `forecast` that covers its error
     std::optional<MarginParts> margin_parts{};
-    std::optional<double>
-        burst_floor{};                 // the load of recurring bursts, which the forecast does not go below
-    bool rejected_at_engines = false;  // `rejected_rps` is their count, with requests that got no token
-    std::optional<double> isl{};       // mean tokens of a request, as far as this role's engines show them
+    std::optional<double> burst_floor{};  // the tuned minimum, which the forecast does not go below
+    bool rejected_at_engines = false;     // `rejected_rps` is their count, with requests that got no token
+    std::optional<double> isl{};          // mean tokens of a request, as far as this role's engines show them
     std::optional<double> osl{};
     std::optional<double> forecast_error{};  // the mean of some hours, as a share of the forecast
 };
@@ -183,6 +183,7 @@ struct Stages {
     Replicas in_two_pools{};  // workers that two pools have claimed; each counts in the first
     std::optional<SafetyResult> safety{};
     std::vector<ObstacleResult> obstacles{};
+    std::optional<Tuning> tuning{};  // once the backtest has run
 };
 
 }  // namespace dynaplan

@@ -17,21 +17,21 @@ plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cos
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp',
   'pipeline/measure/meter_latency.cpp', 'pipeline/measure/meter_pools.cpp', 'pipeline/measure/pool_speeds.cpp',
   'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
-plan_sources += files('pipeline/demand/burst_floor.cpp', 'pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp',
-  'pipeline/demand/forecast_score.cpp',
+plan_sources += files('pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp',
+  'pipeline/demand/forecast_error.cpp',
   'pipeline/demand/last_load.cpp', 'pipeline/demand/traffic.cpp')
-plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity.cpp', 'pipeline/decide/error_budget.cpp',
+plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity.cpp', 'pipeline/decide/loss_budget.cpp',
   'pipeline/decide/growth_check.cpp', 'pipeline/decide/growth_limits.cpp',
   'pipeline/decide/growth_order.cpp', 'pipeline/decide/growth_close.cpp', 'pipeline/decide/verdict.cpp',
   'pipeline/decide/hold.cpp', 'pipeline/decide/limit.cpp', 'pipeline/decide/mix.cpp', 'pipeline/decide/mix_order.cpp',
   'pipeline/decide/mix_search.cpp', 'pipeline/decide/pool_limits.cpp', 'pipeline/decide/pool_record.cpp',
-  'pipeline/decide/allocation.cpp', 'pipeline/decide/safety.cpp', 'pipeline/decide/stabilize.cpp')
+  'pipeline/decide/allocation.cpp', 'pipeline/decide/safety.cpp', 'pipeline/decide/stabilize.cpp', 'pipeline/decide/tune.cpp')
 plan_sources += files('pipeline/claims/claim.cpp', 'pipeline/claims/load.cpp', 'pipeline/claims/schedule.cpp')
 plan_sources += files('pipeline/explain/outcome.cpp', 'pipeline/explain/pool_outcome.cpp')
 
 plan_units = custom_target(command: unify, output: units.format('plan').split(),
   input: plan_sources)
 plan_lib = static_library('plan', plan_units, override_options: numeric_options,
-  include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, model_dep, forecast_dep, profile_dep])
+  include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, model_dep, forecast_dep, profile_dep, backtest_dep])
 plan_dep = declare_dependency(link_with: plan_lib, include_directories: pure,
-  dependencies: [core_dep, model_dep, forecast_dep, profile_dep])
+  dependencies: [core_dep, model_dep, forecast_dep, profile_dep, backtest_dep])

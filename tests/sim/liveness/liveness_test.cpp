@@ -36,7 +36,7 @@ TEST_CASE("the planner makes progress under any mix of faults, and converges aft
         liveness::Outcome faulty;
         liveness::Outcome calm;
         std::int64_t apart = 0;
-        // Most runs converge early. The policy's longest memory is 3 hours.
+        // Most runs converge early. What the faults have taught the policy ends within hours.
         for (const int end_s : {2700, 5400, 18000}) {
             faulty = play_faulty(end_s);
             calm = play_calm(end_s);

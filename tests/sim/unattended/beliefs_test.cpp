@@ -27,9 +27,11 @@ constexpr double calm_s = 48.0 * hour_s;
 // clang-format off
 constexpr std::array may_differ{
     // Bounded histories of measurements. The pass times that follow from the samples are compared.
-    "LoadSeries.1;", "Recurrence.0;", "PassStore.", "PassFit.", "Work.24;",
-    // The score of a period, which is taken from a history of 60 hours.
-    "ForecastScore.1;", "ForecastScore.5;",
+    "LoadSeries.1;", "Recurrence.0;", "Calendar.0;", "PassStore.", "PassFit.", "Work.24;",
+    // The backtest's sums of 3 days, and the choice between forecasts and windows of about equal cost. The margin, the
+    // minimum and the load factor that follow from them are compared.
+    "Candidates.", "Open.", "Incidents.", "Tuner.4;", "Tuner.8;", "Tuner.10;", "Candidate.0;", "Candidate.1;", "Tuning.0;", "Tuning.2;",
+    "StabilizeStage.10;", "StabilizeStage.11;", "ForecastError.1;",
     // For how long something has been steady, calm or unchecked. Only the first minutes matter.
     "InFlight.5;", "InFlight.9;", "SpeedWatch.4;", "policy.14;",
     // Counts of events that fade by a factor of e in a day, and sums whose ratio is compared.

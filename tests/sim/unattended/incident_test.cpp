@@ -56,7 +56,7 @@ public:
             return 100.0 * run_.steps[i].role.decode.capacity.attainment.value_or(0.0);
         });
     }
-    [[nodiscard]] double last_gain() const { return run_.steps.back().role.decode.capacity.gain.value(); }
+    [[nodiscard]] double last_margin() const { return run_.steps.back().role.decode.tuning.value().margin; }
     [[nodiscard]] int trials() const {
         int count = 0;
         for (std::size_t i = 1; i < run_.steps.size(); ++i)
@@ -139,6 +139,34 @@ TEST_CASE("incident: a minimum for bursts over an hour apart meets the fifth, or
         INFO("load ", load, ": ", in_pauses, " replicas in the pauses, ", o.history());
         CHECK((met || in_pauses <= 1.5 * need_of(load)));
     }
+}
+
+TEST_CASE("incident: a peak that comes every 75 minutes is met from the third on") {
+    Disturbance peaks{.kind = Kind::spike, .begin_s = 600.0, .end_s = 12.0 * hour_s, .size = 2.0};
+    peaks.recur(75.0 * minute_s, 300.0, 0.0);
+    for (const std::uint64_t seed : {1U, 2U, 3U}) {
+        Deployment p = plain_fleet(2.5, peaks.end_s);
+        p.seed = seed;
+        const Outcome o{p, {peaks}};
+        INFO("seed ", seed, ", ", o.history());
+        CHECK(o.percent_in_time(2.0 * hour_s, p.length_s) >= 99.0);
+    }
+}
+
+TEST_CASE("incident: a Monday morning is met like a Wednesday's, and the weekend needs no replicas for it") {
+    constexpr double whole_day_s = 24.0 * hour_s;
+    constexpr double morning_s = 9.0 * hour_s;
+    Deployment p = plain_fleet(2.0, 7.5 * whole_day_s);
+    Disturbance workdays{.kind = Kind::spike, .end_s = p.length_s, .size = 5.0};
+    for (const double day : {0.0, 1.0, 2.0, 3.0, 4.0, 7.0})
+        workdays.episodes.push_back({day * whole_day_s + morning_s, day * whole_day_s + 17.0 * hour_s});
+    const Outcome o{p, {workdays}};
+    for (const double day : {2.0, 7.0}) {
+        const double begin_s = day * whole_day_s + morning_s;
+        CAPTURE(day);
+        CHECK(o.percent_in_time(begin_s, begin_s + 30.0 * minute_s) >= 97.0);
+    }
+    CHECK(o.mean(5.0 * whole_day_s, 7.0 * whole_day_s) <= 3.5);
 }
 
 TEST_CASE("incident: a trial that the maximum refuses takes no replica away") {
@@ -237,14 +265,14 @@ TEST_CASE("incident: bursts that recur are met behind a quota that always reject
     }
 }
 
-TEST_CASE("incident: the gain forgets a peak although a few requests are always late or rejected") {
+TEST_CASE("incident: the margin forgets a peak although a few requests are always late or rejected") {
     const Deployment p = plain_fleet(12.0, 10.0 * hour_s);
     const Disturbance peak{.kind = Kind::spike, .begin_s = hour_s, .end_s = hour_s + 300.0, .size = 1.8};
-    const double usual = Outcome{p, {peak}}.last_gain();
+    const double usual = Outcome{p, {peak}}.last_margin();
     for (const Kind kind : {Kind::late_requests, Kind::quota}) {
         const Disturbance steady{.kind = kind, .end_s = p.length_s, .size = 0.02};
         INFO(steady.describe());
-        CHECK(Outcome{p, {peak, steady}}.last_gain() < usual + 0.5);
+        CHECK(Outcome{p, {peak, steady}}.last_margin() < usual + 0.06);
     }
 }
 

@@ -25,6 +25,7 @@ struct RoleStep {
     double loss_margin = 0.0;
     DemandResult demand;
     CapacityResult capacity;
+    std::optional<Tuning> tuning;
     std::optional<SafetyResult> safety;  // from any tick of the step
 };
 

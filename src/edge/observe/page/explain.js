@@ -61,6 +61,13 @@ function marginText({margin, margin_parts: parts = {}}) {
   return `margin ${number(margin)}${sizes.length ? ` (${sizes.join(', ')})` : ''}`;
 }
 
+function tuningText(tuning) {
+  const chosen = [`forecast ${tuning.forecast}`, `margin ${number(100 * tuning.margin)}%`, `window ${duration(tuning.window_s)}`,
+    ...(tuning.minimum ? [`minimum ${tuning.minimum}`] : [])];
+  const reach = tuning.replicas_to_reach ? `; slo_attainment would have taken ${number(tuning.replicas_to_reach)}` : '';
+  return `tuning: ${chosen.join(', ')}; would have attained ${percentText(tuning.attainment)} on ${number(tuning.replicas)} replicas${reach}`;
+}
+
 // One line for each stage of the pipeline policy.
 function stageLines(stages) {
   const {demand = {}, capacity = {}} = stages;
@@ -75,7 +82,7 @@ function stageLines(stages) {
      ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
      ...(demand.margin ? [marginText(demand)] : []),
      ...known(demand.forecast_error, (v) => `forecast error ${number(100 * v)}%`),
-     ...(demand.burst_floor ? [`burst floor ${number(demand.burst_floor)}`] : []),
+     ...(demand.burst_floor && !stages.tuning ? [`burst floor ${number(demand.burst_floor)}`] : []),
      ...(demand.waiting ? [`${number(demand.waiting)} requests waiting`] : []),
      ...(demand.rejected_rps ? [`${number(demand.rejected_rps)} requests/s rejected`] : []),
      ...(demand.traffic_disagrees ? ['traffic metrics ignored'] : [])].join(', '),
@@ -83,6 +90,7 @@ function stageLines(stages) {
      ...known(capacity.learned_limit, (v) => `learned limit ${number(100 * v)}%`), ...known(capacity.gain, (v) => `gain ${number(v)}`),
      ...attainment].join(', '),
   ];
+  if (stages.tuning) lines.push(tuningText(stages.tuning));
   if (stages.trial) lines.push(`trial: ${counted(stages.trial.replicas, 'replica')} above the need, against ${symptomText(stages.trial)}`);
   for (const baseline of stages.baselines ?? []) lines.push(`scaling does not help: ${symptomText(baseline)}`);
   for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {

@@ -104,7 +104,7 @@ std::vector<Field> pipeline_rows() {
             "", "scale_down_window_s",
             {.unit = "s", .minimum = 0, .maximum = day_s, .zero_word = "auto", .while_running = true},
             "How long a lower replica count must have been sufficient before a role scales down. auto: "
-            "derived from the startup time."),
+            "tuned by the backtest."),
         row<&C::scale_down_rate>("", "scale_down_rate",
                                  {.unit = "percent", .minimum = 1, .maximum = 100, .while_running = true},
                                  "Largest share of a role's replicas to remove per minute. One replica per "
@@ -207,8 +207,8 @@ std::vector<Field> forecast_rows() {
             "seasonality more than 2 weeks."),
         row<&C::forecast_quantile>(
             "", "forecast_quantile", {.minimum = 0, .above_minimum = true, .maximum = 0.999},
-            "Forecast quantile to provision for, based on past forecast errors. null: derived from "
-            "slo_attainment for measured load, and the point forecast for load_predictor."),
+            "Forecast quantile to provision for, based on past forecast errors. null: a tuned "
+            "margin for measured load, and the point forecast for load_predictor."),
     };
 }
 

@@ -73,12 +73,6 @@ void Recurrence::search() {
     }
 }
 
-std::optional<double> Recurrence::at(double seconds) const {
-    if (period_ == 0) return std::nullopt;
-    const auto ahead = static_cast<std::size_t>((open_s_ + seconds) / bucket_s_);
-    return growth_ * std::span{buckets_}.last(period_)[ahead % period_];
-}
-
 std::optional<double> Recurrence::peak_ahead(double seconds) const {
     if (period_ == 0) return std::nullopt;
     const double wanted =

@@ -18,8 +18,6 @@ public:
 
     // The highest load expected within `seconds`; empty while the load does not repeat.
     [[nodiscard]] std::optional<double> peak_ahead(double seconds) const;
-    // The load expected after `seconds`.
-    [[nodiscard]] std::optional<double> at(double seconds) const;
     [[nodiscard]] double highest() const { return buckets_.empty() ? 0.0 : std::ranges::max(buckets_); }
 
     template <class Archive>

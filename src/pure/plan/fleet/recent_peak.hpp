@@ -5,6 +5,7 @@
 // the oldest to the newest: as many entries as there are different counts.
 #pragma once
 
+#include <cmath>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -26,6 +27,11 @@ public:
         constexpr std::size_t max_entries = 64;
         if (kept_.size() >= max_entries && kept_.back().second > count) kept_.pop_back();
         add(at, count);
+    }
+    void scale(double factor) {
+        for (auto& [at, count] : kept_)
+            count =
+                Replicas{static_cast<std::int64_t>(std::ceil(factor * static_cast<double>(count.count())))};
     }
     void forget_before(TimePoint oldest) {
         while (!kept_.empty() && kept_.front().first < oldest) kept_.erase(kept_.begin());

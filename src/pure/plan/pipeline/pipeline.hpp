@@ -9,6 +9,7 @@
 
 #include "plan/pipeline/decide/breach_watch.hpp"
 #include "plan/pipeline/decide/capacity.hpp"
+#include "plan/pipeline/decide/tune.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
 #include "plan/scaling_policy.hpp"
 #include "plan/sizing/latency_audit.hpp"
@@ -19,7 +20,7 @@ class Pipeline final : public ScalingPolicy {
 public:
     explicit Pipeline(const PlannerConfig&);
 
-    [[nodiscard]] std::uint32_t revision() const override { return 18; }
+    [[nodiscard]] std::uint32_t revision() const override { return 19; }
     TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     [[nodiscard]] const PlannerConfig& config() const override { return config_; }
@@ -82,13 +83,14 @@ private:
         StabilizeStage stabilize;
         MixStage mix;
         GrowthBound bound;
+        backtest::Tuner tuner;
         double ranks = 1.0;
         bool refused = false;  // a budget or the maximum stopped the last order
         template <class Archive>
         void archive(Archive& a) {
             a(meter, demand, capacity, breach, stabilize, ranks);
             a.added(refused);
-            a.added(mix, bound);
+            a.added(mix, bound, tuner);
         }
     };
     [[nodiscard]] RoleState& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }

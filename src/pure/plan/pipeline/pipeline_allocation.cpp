@@ -15,7 +15,8 @@ MixDemand mix_demand(Replicas wanted, const Facts& c, const PlannerConfig& confi
     d.least[replica_resource] = static_cast<double>(config.minimum(tick.role).count());
     if (!c.demand.measured) return d;
     d.load = c.demand.load / tick.ranks;
-    d.forecast = c.capacity.engines_for(c.demand.forecast) / tick.ranks;
+    d.forecast = std::max(c.capacity.engines_for(c.demand.forecast) / tick.ranks,
+                          static_cast<double>(c.tuned_minimum().count()));
     const bool urgent = tick.fleet.breach || c.growth.symptom;
     if (!urgent) d.present = std::min(d.present, c.capacity.engines_for(c.demand.load) / tick.ranks);
     d.surges =

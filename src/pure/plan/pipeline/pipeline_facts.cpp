@@ -24,7 +24,8 @@ Needs needs_of_load(const Demand& demand, const Capacity& capacity, const RoleTi
 std::optional<Replicas> needed_for_demand(const Measurement& m) {
     std::optional<Replicas> needed;
     if (m.demand.traffic.idle) needed = Replicas{0};
-    if (m.demand.measured) needed = m.tick.replicas_for(m.capacity.engines_for(m.demand.forecast));
+    if (m.demand.measured)
+        needed = std::max(m.tuned_minimum(), m.tick.replicas_for(m.capacity.engines_for(m.demand.forecast)));
     return std::max(needed, m.demand.traffic.floor);
 }
 
@@ -62,8 +63,7 @@ Measurement Pipeline::estimate(Reports reports, const TickInput& in) {
         own.capacity.run(demand, own.meter.cost(), growth_.usable_share(tick, demand.load), tick, config_);
     const Needs needs = needs_of_load(demand, capacity, tick);
     const bool breach = own.breach.observe(demand, tick);
-    const std::pair<Demand, Capacity> planned = with_burst_floor(demand, capacity);
-    return {std::move(reports), planned.first, planned.second, needs, breach};
+    return {std::move(reports), demand, capacity, needs, breach};
 }
 
 // Sums up the engines, and ends the measuring interval unless a breach triggered this tick early.
@@ -144,15 +144,13 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
                   tick.expected.value_or(listed)});
     tick.counted_replicas = tick.expected.value_or(listed) - tick.unavailable;
     tick.ranks = s.ranks;
-    tick.gain = s.capacity.budget().gain(role, config_);
+    tick.tuning = s.tuner.tuning();
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
     tick.lead = in.startup_expected;
     tick.restraint = restraint;
     if (!config_.pools.empty()) {
         RoleTick mixed = tick;
         market = s.mix.observe(mixed, in, s.meter.pools(), capabilities_[role].num_gpu, config_);
-        // Bursts are left to a quick pool for as long as the error budget bears it.
-        if (s.capacity.budget().overspent()) mixed.warm_engines = 0.0;
         if (has_choice(in)) tick = mixed;
     }
     // One tick may come too late, and the next covers a start that takes a little longer.

@@ -39,9 +39,9 @@ Limited Pipeline::bound_growth(Limited limited, std::optional<Replicas> schedule
     if (demand.measured || demand.traffic.floor || facts.last_need) {
         const Observation recent = growth_.recent();
         // What traffic readings count is a measured load too, and so is the history of an earlier release.
-        double load =
-            std::max({demand.load + unserved_load(tick, recent), demand.traffic.counted_load,
-                      demand.traffic.predicted_load, role.bound.most() ? 0.0 : role.demand.highest_load()});
+        double load = std::max({demand.load + unserved_load(tick, recent), demand.traffic.counted_load,
+                                demand.traffic.predicted_load, demand.last_week,
+                                role.bound.most() ? 0.0 : role.demand.highest_load()});
         // Engines at a limit hide their queue. A planner that keeps restarting must not build on that guess.
         if (facts.growth.symptom == Symptom::saturation && growth_.observed_s() >= settled_s)
             load = std::max(load, saturated_share * tick.ready_engines());

@@ -89,7 +89,7 @@ std::string source_of(DemandBasis basis) {
         case DemandBasis::predictor: return "the load predictor";
         case DemandBasis::traffic: return "traffic metrics";
         case DemandBasis::unserved: return "requests that the frontend queues or rejects";
-        case DemandBasis::bursts: return "recurring bursts";
+        case DemandBasis::bursts: return "the minimum that earlier peaks have needed";
         case DemandBasis::idle: return "idle engines";
         case DemandBasis::unknown: return "incomplete data";
         case DemandBasis::measured: break;
@@ -138,7 +138,8 @@ std::string rate_of_load(const RoleWhy& y, double load) {
            "which differs from the arrivals within policy.averages_window_s" + arrivals;
 }
 
-std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
+std::string demand_sentence(const RoleWhy& y, const Stages& s) {
+    const DemandResult& demand = s.demand;
     const bool from_traffic = demand.basis == DemandBasis::traffic;
     std::string out = " Demand: the load is " + (demand.load ? brief(*demand.load) + " replicas" : "unknown");
     if (demand.load && !from_traffic) out += rate_of_load(y, *demand.load);
@@ -146,7 +147,7 @@ std::string demand_sentence(const RoleWhy& y, const DemandResult& demand) {
         out += ", and traffic metrics forecast " + brief(*y.demand_rps) + " requests/s";
     } else if (demand.forecast) {
         out += ", and the forecast for the next " + brief(demand.horizon.count()) + " s is " +
-               brief(*demand.forecast) + ", based on " + source_of(demand.basis) + margin_clauses(demand);
+               brief(*demand.forecast) + ", based on " + source_of(demand.basis) + margin_clauses(s);
     }
     if (demand.waiting > 0.0)
         out += "; " + pluralized(std::llround(*demand.waiting), "request") + " waiting in the frontend";
@@ -264,7 +265,8 @@ std::vector<std::string> lines_of(Role role, const RoleWhy& y, const Diagnostics
         lines.back() += " " + latency_name(role) + " is estimated at " + brief(*y.estimate_max) +
                         " now; the target is " + brief(*y.target) + ".";
     }
-    add(demand_sentence(y, s.demand) + margin_advice(s));
+    add(demand_sentence(y, s) + margin_advice(s));
+    add(tuning_sentences(s));
     add(capacity_sentence(y, s));
     add(outcomes_sentence(s.capacity, report.measured));
     add(schedule_sentence(s.schedule));

@@ -30,6 +30,18 @@ void json_fields(auto& field, Is<BaselineResult> auto& b) {
     field("retry_at", b.retry_at);
 }
 
+void json_fields(auto& field, Is<Tuning> auto& t) {
+    field("forecast", t.forecast, FieldRule::required);
+    field("margin", t.margin);
+    field("window_s", t.window);
+    field("minimum", t.minimum);
+    field("tested_s", t.tested);
+    field("attainment", t.attainment);
+    field("replicas", t.replicas);
+    field("reaches_setting", t.reaches_setting);
+    field("replicas_to_reach", t.replicas_to_reach, FieldRule::if_set);
+}
+
 void json_fields(auto& field, Is<ObstacleResult> auto& o) {
     field("pool", o.pool, FieldRule::if_set);
     field("unschedulable", o.unschedulable, FieldRule::if_set);
@@ -118,6 +130,7 @@ void json_fields(FieldWriter& field, const Stages& s) {
     field("in_two_pools", s.in_two_pools, FieldRule::if_set);
     field("safety", s.safety, FieldRule::if_set);
     field("obstacles", s.obstacles, FieldRule::if_set);
+    field("tuning", s.tuning, FieldRule::if_set);
 }
 
 void json_fields(FieldWriter& field, const RoleWhy& y) {
@@ -149,7 +162,7 @@ void json_fields(FieldWriter& field, const RoleWhy& y) {
 }
 
 // Of a tick's explanation, only the request rate, the attainment, their origins, what is added to the load,
-// the baselines, the pools, the safety limit and `held` are read.
+// the baselines, the pools, the tuning, the safety limit and `held` are read.
 void json_fields(FieldReader& field, DemandResult& d) {
     field("basis", d.basis);
     field("margin", d.margin);
@@ -173,6 +186,7 @@ void json_fields(FieldReader& field, Stages& s) {
     field("baselines", s.baselines);
     field("pools", s.pools);
     field("safety", s.safety);
+    field("tuning", s.tuning);
 }
 
 void json_fields(FieldReader& field, RoleWhy& y) {

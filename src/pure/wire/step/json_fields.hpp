@@ -197,7 +197,7 @@ private:
                                       DecisionState::superseded, Series::osl,
                                       DemandBasis::bursts,       AttainmentSource::unknown,
                                       Symptom::traffic_count,    PoolReason::too_slow,
-                                      SafetyLimit::growth};
+                                      SafetyLimit::growth,       ForecastKind::last_week};
             std::array<std::string_view, static_cast<std::size_t>(std::get<T>(last)) + 1> names;
             for (std::size_t i = 0; i < names.size(); ++i) names[i] = to_string(static_cast<T>(i));
             const auto index = choice(f, names);

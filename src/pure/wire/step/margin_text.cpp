@@ -46,19 +46,59 @@ double replicas_kept_by_rises(const Stages& s) {
     return std::ceil(*demand.forecast / utilization) - std::ceil(without / utilization);
 }
 
+std::string rounded_time(Seconds time) {
+    constexpr double minute_s = 60.0;
+    constexpr double hour_s = 3600.0;
+    const double seconds = std::clamp(time.count(), 0.0, 1e9);
+    if (seconds < 2.0 * minute_s) return pluralized(std::llround(seconds), "second");
+    return seconds < 2.0 * hour_s ? pluralized(std::llround(seconds / minute_s), "minute")
+                                  : pluralized(std::llround(seconds / hour_s), "hour");
+}
+
+const char* forecast_clause(ForecastKind kind) {
+    switch (kind) {
+        case ForecastKind::period: return " with its period";
+        case ForecastKind::trend: return " with its trend or period";
+        case ForecastKind::yesterday: return " with the rises that came at this time yesterday";
+        case ForecastKind::last_week:
+            return " with the rises that came at this time last week, or else yesterday";
+        case ForecastKind::level: break;
+    }
+    return "";
+}
+
 }  // namespace
 
-std::string margin_clauses(const DemandResult& demand) {
+std::string margin_clauses(const Stages& s) {
     std::string out;
-    if (const double margin = demand.margin.value_or(0.0); margin > min_visible_load)
-        out = ", with a margin of " + brief(margin) + margin_cause(demand);
-    if (const double floor = demand.burst_floor.value_or(0.0); floor > min_visible_load)
+    if (const double margin = s.demand.margin.value_or(0.0); margin > min_visible_load)
+        out = ", with a margin of " + brief(margin) + (s.tuning ? "" : margin_cause(s.demand));
+    if (const double floor = s.demand.burst_floor.value_or(0.0); floor > min_visible_load && !s.tuning)
         out += "; recurring bursts keep the forecast at " + brief(floor) + " or more";
     return out;
 }
 
+std::string tuning_sentences(const Stages& s) {
+    if (!s.tuning) return "";
+    const Tuning& tuning = *s.tuning;
+    std::string out =
+        " Tuning: the highest load of " + rounded_time(tuning.window) + forecast_clause(tuning.forecast);
+    if (tuning.margin > 0.0) out += ", plus " + percent(tuning.margin);
+    if (tuning.minimum > Replicas{0})
+        out += ", and at least " + pluralized(tuning.minimum.count(), "replica");
+    // Rounding must not turn a miss of the setting into a hit.
+    constexpr double parts = 1000.0;
+    out += ". Over about " + rounded_time(tuning.tested) + ", that would have attained " +
+           percent(std::floor(tuning.attainment * parts + 1e-6) / parts) + " on " + brief(tuning.replicas) +
+           " replicas.";
+    if (tuning.reaches_setting) return out;
+    return out + (tuning.replicas_to_reach ? " Reaching slo_attainment would have taken " +
+                                                 brief(*tuning.replicas_to_reach) + " replicas."
+                                           : " No other tuning would have reached slo_attainment either.");
+}
+
 std::string gain_clause(const Stages& s) {
-    if (!s.capacity.gain) return "";
+    if (!s.capacity.gain || s.tuning) return "";
     return std::string{"; the error budget's gain on "} +
            (has_earlier_parts(s.demand) ? "drift and headroom" : "the forecast error") + " is " +
            brief(*s.capacity.gain);

@@ -1,4 +1,4 @@
-// What a forecast adds to the expected load, in words: the margin and the floor for bursts.
+// What a forecast adds to the expected load, in words: the margin and the minimum, and how they were chosen.
 #pragma once
 
 #include <string>
@@ -7,11 +7,12 @@
 
 namespace dynaplan::wire {
 
-// Continues the sentence on the forecast:
-// ", with a margin of 0.7 (the gain times a mean forecast error of 10%)".
-[[nodiscard]] std::string margin_clauses(const DemandResult&);
-// Continues the sentence on the capacity. Empty without a gain.
+// Continues the sentence on the forecast: ", with a margin of 0.7".
+[[nodiscard]] std::string margin_clauses(const Stages&);
+// Continues the sentence on the capacity. Only decisions without a tuning name their gain.
 [[nodiscard]] std::string gain_clause(const Stages&);
+// The tuning and its backtest, with a leading space. Empty without one.
+[[nodiscard]] std::string tuning_sentences(const Stages&);
 // While past rises or bursts keep replicas, a sentence with a leading space on the setting that frees them.
 [[nodiscard]] std::string margin_advice(const Stages&);
 

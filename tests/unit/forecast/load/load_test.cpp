@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "forecast/load/load_series.hpp"
-#include "forecast/load/recurrence.hpp"
+#include "forecast/load/patterns.hpp"
 
 using namespace dynaplan::forecast;
 
@@ -69,4 +69,35 @@ TEST_CASE("recurrence: noise, a ramp and a step have no period") {
         }
         CHECK_FALSE(found);
     }
+}
+
+TEST_CASE("patterns: a Monday is expected from last week, and a Saturday only from yesterday") {
+    Patterns patterns;
+    auto next = [&patterns, minute = 0](int day, int minute_of_day) mutable {
+        for (; minute < day * 1440 + minute_of_day; ++minute) {
+            const int hour = minute / 60 % 24;
+            const double load = minute / 1440 % 7 < 5 && hour >= 9 && hour < 18 ? 12.0 : 3.0;
+            patterns.add(load, load, 60.0);
+        }
+        return patterns.forecasts(3.0, 3.0, 300.0);
+    };
+    CHECK(next(1, 8 * 60)[dynaplan::ForecastKind::yesterday] == 3.0);
+    CHECK(next(1, 9 * 60 - 4)[dynaplan::ForecastKind::last_week] == 12.0);
+    const Forecasts monday = next(7, 9 * 60 - 4);
+    CHECK(monday[dynaplan::ForecastKind::yesterday] == 3.0);
+    CHECK(monday[dynaplan::ForecastKind::last_week] == 12.0);
+    next(12, 9 * 60 - 4);
+    CHECK(patterns.calendar.ahead(1, 3.0, 300.0) == 12.0);
+    CHECK(patterns.calendar.ahead(7, 3.0, 300.0) == 3.0);
+}
+
+TEST_CASE("calendar: a rise that has already come is not added again, and a gap keeps the time of day") {
+    Calendar calendar;
+    calendar.add(2.0, 3600.0);
+    calendar.add(2.0, 150.0);
+    calendar.add(8.0, 3600.0);
+    calendar.add(2.0, 86'400.0 - 3600.0 - 200.0);
+    CHECK(calendar.ahead(1, 2.0, 300.0) == 8.0);
+    CHECK(calendar.ahead(1, 7.5, 300.0) == 7.5);
+    CHECK_FALSE(calendar.ahead(7, 2.0, 300.0));
 }

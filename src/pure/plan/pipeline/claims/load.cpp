@@ -34,7 +34,7 @@ Replicas for_demand(const Facts& facts, const Outlook& outlook) {
     // An order that blocks the next one has to be right, so it waits one interval for the size of a jump.
     const bool waits = tick.rules.has(Rule::jump_wait) && facts.demand.jumping && tick.blocks_next_order() &&
                        !outlook.ordering && !facts.growth.symptom;
-    const Replicas count = for_forecast(facts, outlook);
+    const Replicas count = std::max(for_forecast(facts, outlook), facts.tuned_minimum());
     return waits ? std::min(count, tick.counted_replicas) : count;
 }
 

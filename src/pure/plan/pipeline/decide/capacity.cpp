@@ -20,24 +20,12 @@ Capacity CapacityStage::run(const Demand& demand, const Cost& cost, double usabl
     return c;
 }
 
-std::pair<Demand, Capacity> with_burst_floor(Demand demand, const Capacity& capacity) {
-    Capacity full = capacity;
-    full.utilization = capacity.utilization.value_or(1.0);
-    if (full.engines_for(demand.burst_floor) <= capacity.engines_for(demand.forecast))
-        return {demand, capacity};
-    demand.basis = DemandBasis::bursts;
-    demand.forecast = demand.burst_floor;
-    demand.load_until_next_order = std::max(demand.load_until_next_order, demand.burst_floor);
-    demand.margin = 0.0;
-    return {demand, full};
-}
-
 Misses estimated_misses(const Work& work) {
     return {std::min(1.0, ratio(work.late_requests, work.requests)), ratio(work.late_decodes, work.decodes)};
 }
 
-void CapacityStage::measure(const Work& work, double decode_passes, const std::optional<Misses>& late,
-                            const Demand& demand, const RoleTick& tick, const PlannerConfig& config) {
+void CapacityStage::measure(const Work& work, double decode_passes, const Demand& demand,
+                            const RoleTick& tick) {
     if (work.elapsed <= 0.0 || !demand.measured) return;
     Misses estimated = estimated_misses(work);
     const double waited = tick.fleet.held_back ? 1.0 : estimated.ttft;
@@ -54,7 +42,6 @@ void CapacityStage::measure(const Work& work, double decode_passes, const std::o
     carrying_ += (in_time * std::min(1.0, ratio(demand.served, tick.ready_engines())) - carrying_) *
                  std::min(1.0, work.elapsed / carrying_window_s);
     carried_ = std::max(carrying_, carried_ * std::exp(-work.elapsed / carried_memory_s));
-    if (late && tick.rules.has(Rule::gain)) budget_.measure(work.elapsed, requests, *late, tick.role, config);
 }
 
 }  // namespace dynaplan::plan::pipeline

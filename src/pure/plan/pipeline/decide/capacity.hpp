@@ -4,31 +4,23 @@
 // arrivals need.
 #pragma once
 
-#include <utility>
-
-#include "plan/pipeline/decide/error_budget.hpp"
+#include "plan/pipeline/decide/loss_budget.hpp"
 #include "plan/pipeline/demand/demand.hpp"
 #include "plan/pipeline/demand/headroom.hpp"
+#include "plan/pipeline/measure/evidence.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 // The misses of one measuring interval that more replicas would prevent, without any outcomes.
 [[nodiscard]] Misses estimated_misses(const Work&);
 
-// The forecast and its capacity, or the burst floor if that needs more. The floor is a peak with its noise,
-// so it needs no headroom.
-[[nodiscard]] std::pair<Demand, Capacity> with_burst_floor(Demand, const Capacity&);
-
 class CapacityStage {
 public:
-    // Takes one measuring interval. `misses` are those that more margin would have prevented; empty if the
-    // interval says nothing about the margin.
-    void measure(const Work&, double decode_passes, const std::optional<Misses>&, const Demand&,
-                 const RoleTick&, const PlannerConfig&);
+    // Takes one measuring interval.
+    void measure(const Work&, double decode_passes, const Demand&, const RoleTick&);
     [[nodiscard]] Capacity run(const Demand&, const Cost&, double usable_share, const RoleTick&,
                                const PlannerConfig&) const;
-    [[nodiscard]] const ErrorBudget& budget() const { return budget_; }
-    [[nodiscard]] ErrorBudget& budget() { return budget_; }
+    [[nodiscard]] LossBudget& budget() { return budget_; }
 
     template <class Archive>
     void archive(Archive& a) {
@@ -42,7 +34,7 @@ private:
     double requests_ = 0.0;
     double carrying_ = 0.0;  // the load that a replica has lately served in time,
     double carried_ = 0.0;   // and its peak, which fades
-    ErrorBudget budget_;
+    LossBudget budget_;
 };
 
 }  // namespace dynaplan::plan::pipeline

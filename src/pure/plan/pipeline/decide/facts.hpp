@@ -17,9 +17,14 @@ struct Reports {
 struct Measurement : Reports {
     Demand demand;
     Capacity capacity;
-    Needs load_needs;     // of the present load and of the forecast, without the burst floor
+    Needs load_needs;     // of the present load and of the forecast, without the tuned minimum
     bool breach = false;  // of the engines: sudden and severe, or lasting
 
+    // The tuner counts replicas without a learned limit.
+    [[nodiscard]] Replicas tuned_minimum() const {
+        return tick.replicas_for(static_cast<double>(demand.minimum.count()) * tick.ranks /
+                                 capacity.usable_share);
+    }
     [[nodiscard]] bool has_room() const {
         return demand.measured && !demand.overloaded && !tick.fleet.breach;
     }

@@ -2,26 +2,15 @@
 
 #include <utility>
 
+#include "backtest/candidates.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double window_startups = 2.0;  // a replica that is released for less time saves less than it risks
-constexpr double min_window_s = 120.0;   // the level of the load needs this long to settle
-constexpr double max_window_s = 3600.0;
 constexpr double readings_per_window = 2.5;  // intervals; any such time holds 2 whole readings
 constexpr double untried_load = 0.2;         // of a replica; the stated capacity can be too high by this much
 constexpr Seconds minute{60.0};
-
-// The load between the scale-up and the scale-down threshold. Neither noise nor wander should cross both.
-double dead_band(const Demand& demand) {
-    constexpr double swings = 1.5;      // the range of the level within a window
-    constexpr double errors = 1.0;      // the same for a load that wanders
-    constexpr double max_share = 0.25;  // of the load; more would keep a small role from ever shrinking
-    return std::min(
-        std::max(swings * demand.swing * std::sqrt(demand.load), errors * demand.error * demand.load),
-        max_share * demand.load);
-}
 
 // The count that is safe to scale down to now. Without evidence it is the current count.
 Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTick& tick,
@@ -36,20 +25,21 @@ Replicas enough_now(const Demand& demand, const Capacity& capacity, const RoleTi
     const auto usual = static_cast<double>(PlannerConfig{}.load_scaling_down_sensitivity);
     const auto sensitivity =
         static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
-    const double gap = dead_band(demand) * std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
+    const double gap = backtest::dead_band(demand.load, demand.swing) *
+                       std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
     const double load =
         std::max(demand.forecast + tick.rules.part(Rule::dead_band, gap), demand.hidden_load) *
         std::max(1.0, usual / sensitivity);
     return std::max(floor, tick.replicas_for(capacity.engines_for(load)));
 }
 
-Seconds window_of(const Demand& demand, const RoleTick& tick, const PlannerConfig& config) {
+Seconds window_of(const Demand& demand, const PlannerConfig& config) {
+    constexpr Seconds longest_wait{3600.0};
     if (config.scale_down_window > Seconds{0.0}) return config.scale_down_window;
-    double seconds = std::max(min_window_s, window_startups * tick.startup.count());
+    if (demand.measured || !demand.traffic.floor) return demand.tuning.window;
     // Without FPMs, readings come minutes apart, and one is not enough.
-    if (!demand.measured && demand.traffic.floor)
-        seconds = std::max(seconds, readings_per_window * config.throughput_adjustment_interval.count());
-    return Seconds{std::min(max_window_s, seconds)};
+    return std::max(demand.tuning.window,
+                    std::min(longest_wait, readings_per_window * config.throughput_adjustment_interval));
 }
 
 }  // namespace
@@ -71,16 +61,19 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     const Demand& demand = facts.demand;
     const Capacity& capacity = facts.capacity;
     track_changes(tick);
-    const Seconds window = window_of(demand, tick, config);
-    const Replicas enough =
-        std::max(enough_now(demand, capacity, tick, config), facts.last_need.value_or(Replicas{0}));
+    // A tuning that shortens the window does not bring forward a scale-down whose time has been stated.
+    const bool promised = config.scale_down_window <= Seconds{0.0} && tick.now < promised_at_;
+    const Seconds window = std::max(window_of(demand, config), promised ? tuned_window_ : Seconds{0.0});
+    tuned_window_ = config.scale_down_window > Seconds{0.0} ? Seconds{0.0} : window;
+    const Replicas enough = std::max({enough_now(demand, capacity, tick, config), facts.tuned_minimum(),
+                                      facts.last_need.value_or(Replicas{0})});
     // The window holds only needs. If it held counts, a symptom that recurs would keep any count for good.
     enough_.add(tick.now, std::min(enough, std::max(tick.counted_replicas, in.replicas)));
     // What is ordered for the demand stays for a window. What is ordered for a backlog does not.
     if (in.replicas > tick.counted_replicas)
         enough_.add(tick.now,
                     std::min(in.replicas, tick.replicas_for(capacity.engines_for(recommended.order_load))));
-    enough_.forget_before(tick.now - std::max(Seconds{max_window_s}, window));
+    enough_.forget_before(tick.now - std::max(Seconds{backtest::longest_window_s}, window));
     shrank_from_.forget_before(tick.now - minute);
     asked_ = in.replicas;
     if (in.replicas >= tick.counted_replicas) return {in, window};
@@ -115,6 +108,7 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     TimePoint next = enough_.last_at_least(tick.counted_replicas).value_or(tick.now - window) + window;
     if (by_rate >= tick.counted_replicas)
         next = std::max(next, shrank_from_.last_at_least(from).value_or(tick.now) + minute);
+    if (!promised) promised_at_ = next;
     return {out, window, next};
 }
 

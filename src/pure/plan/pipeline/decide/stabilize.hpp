@@ -23,6 +23,12 @@ struct Stabilized {
 class StabilizeStage {
 public:
     [[nodiscard]] Stabilized run(const Recommendation&, const Facts&, const PlannerConfig&);
+    // The same work has become a load that is `factor` times as high. Counts that a far too high price has
+    // asked for are no reason to wait.
+    void scale(double factor) {
+        constexpr double clear_fall = 0.5;
+        if (factor < clear_fall) enough_.scale(factor);
+    }
     // The evidence for a scale-down has a gap.
     void resume() { last_count_.reset(); }
 
@@ -32,7 +38,7 @@ public:
         Dropped<std::vector<TimePoint>> gone_times;
         a(enough_, last_count_, gone_time, gone_time, shrank_from_, gone_times, gone_times, Dropped<double>{},
           Dropped<std::array<double, 3>>{});
-        a.added(asked_);
+        a.added(asked_, tuned_window_, promised_at_);
     }
 
 private:
@@ -41,7 +47,9 @@ private:
     RecentPeak enough_;  // the counts that recent ticks found sufficient
     std::optional<Replicas> last_count_;
     RecentPeak shrank_from_;
-    Replicas asked_{};  // by the last recommendation
+    Replicas asked_{};           // by the last recommendation
+    Seconds tuned_window_{0.0};  // of the last tick; 0 if a setting fixed it
+    std::optional<TimePoint> promised_at_;
 };
 
 }  // namespace dynaplan::plan::pipeline

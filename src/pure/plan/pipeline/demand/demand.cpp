@@ -2,11 +2,14 @@
 
 #include <utility>
 
+#include "backtest/tuner.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
 using forecast::LoadSeries;
+using forecast::plausible;
 
 constexpr double heard_share = 0.7;         // of the engines must report before the role scales down
 constexpr double max_unheard_factor = 2.0;  // bounds the load that is inferred for silent engines
@@ -17,10 +20,6 @@ constexpr double let_in_share = 0.25;  // of a queue that has gone; the engines'
 constexpr double capacity_error = 0.025;  // of the load; it remains however exact the forecast is
 constexpr double max_margin_share = 1.0;  // of the forecast; a larger rise is a jump
 constexpr double first_margin_s = 120.0;  // the margin builds up, since a few intervals misjudge the noise
-// Extrapolation reaches this factor, or up to `small_rise_factor` while that adds only `small_rise` engines.
-constexpr double plausible_rise_factor = 1.5;
-constexpr double small_rise_factor = 4.0;
-constexpr double small_rise = 3.0;
 
 // Of the engines' time. The rest is jitter, and must be less than the headroom that a large fleet plans for.
 double flat_out_share(double engines) {
@@ -29,9 +28,13 @@ double flat_out_share(double engines) {
     return 1.0 - std::min(most_jitter, least_headroom / std::sqrt(engines));
 }
 
-// Bounds every extrapolation. Retries, and batches that fill slowly after a jump, look like a steep trend.
-double plausible(double load) {
-    return std::max(plausible_rise_factor * load, std::min(small_rise_factor * load, load + small_rise));
+// A setting replaces the tuned margin with a multiple of the forecast error.
+std::optional<double> fixed_gain(Role role, const PlannerConfig& config) {
+    constexpr double deviation_per_error = 1.25;  // of a normal distribution, over its mean distance
+    if (config.forecast_quantile)
+        return deviation_per_error * normal_deviate(1.0 - *config.forecast_quantile);
+    if (config.target_utilization) return forecast::usual_gain(allowed_misses(role, PlannerConfig{}));
+    return std::nullopt;
 }
 
 }  // namespace
@@ -45,12 +48,11 @@ void DemandStage::restart(Seconds gap, const RoleTick& tick) {
 
 void DemandStage::skip(double seconds) {
     // Silence is not a lack of requests. Periods keep their phase across the gap.
-    cycles_.add(series_.mean(1), seconds);
-    days_.add(series_.mean(1), seconds);
+    patterns_.add(series_.mean(1), series_.level(), seconds);
     blind_s_ += seconds;
     if (blind_s_ <= level_window_s) return;
     series_.clear();
-    score_.interrupt();
+    error_.interrupt();
 }
 
 // An interval ends at its last report, because the next report stands for the time after that. Returns false
@@ -127,33 +129,27 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     requests_ = kept * requests_ + arrivals.requests + work.rejected + work.held_back;
     requests_s_ = kept * requests_s_ + work.elapsed;
     idle_s_ = work.passes > 0.0 ? 0.0 : idle_s_ + work.elapsed;
-    if (tick.rules.has(Rule::recurrence)) {
-        cycles_.add(load, work.elapsed);
-        days_.add(load, work.elapsed);
-    }
     for (std::size_t i = series_.steps_in(std::min(work.elapsed, LoadSeries::kept_s)); i > 0; --i)
         add_step(load, tick);
+    if (tick.rules.has(Rule::recurrence)) patterns_.add(load, series_.level(), work.elapsed);
     forget_load_of_overdue_order(tick, config);
     return arrivals;
 }
 
 void DemandStage::add_step(double load, const RoleTick& tick) {
     series_.add(load);
+    if (is_held_back(tick)) return error_.interrupt();
     const double horizon = horizon_s(tick);
-    const double level = series_.level();
-    const Forecasts next{level, trend(level, horizon, tick),
-                         std::max(cycles_.at(horizon), days_.at(horizon)).value_or(0.0)};
-    const double actual = series_.mean(series_.steps_in(swing_window_s));
+    const double next = forecasts(series_.level(), horizon, tick)[tick.tuning.value_or(Tuning{}).forecast];
+    error_.add(series_.mean(series_.steps_in(swing_window_s)), next, series_.steps_in(horizon), step_s_,
+               prior_error(tick));
+}
+
+// A load that is held back has not fallen, so its return is no error and no burst.
+bool DemandStage::is_held_back(const RoleTick& tick) const {
     const double usual = series_.mean(series_.steps_in(LoadSeries::kept_s));
-    const double error = score_.error(prior_error(tick));
-    // A load that is held back has not fallen, so its return is no error and no burst.
-    if (tick.unserved && actual < usual * (1.0 - error)) return score_.interrupt();
-    const auto forecast = score_.add(actual, next, series_.steps_in(horizon), step_s_, prior_error(tick));
-    if (!forecast) return;
-    // The usual load is no burst, even if the end of a backlog has hidden it from the forecast.
-    const double foreseen = std::max(*forecast, usual);
-    const double noise = std::max(random_swing_ * std::sqrt(foreseen), error / 2.0 * foreseen);
-    bursts_.add(actual, series_.mean(series_.steps_in(level_window_s)), foreseen, noise, step_s_);
+    return tick.unserved &&
+           series_.mean(series_.steps_in(swing_window_s)) < usual * (1.0 - error_.share(prior_error(tick)));
 }
 
 // Once the load behind an overdue order has gone, its traces must not keep the order alive.
@@ -165,7 +161,7 @@ void DemandStage::forget_load_of_overdue_order(const RoleTick& tick, const Plann
     if (gone_load_factor * recent >= std::min(earlier, tick.ready_engines())) return;
     series_.clear();
     while (series_.size() < min_steps) series_.add(recent);
-    score_.interrupt();
+    error_.interrupt();
 }
 
 // The load of clients with a fixed concurrency looks level, but their requests meet at random.
@@ -179,33 +175,25 @@ double DemandStage::randomness(const RoleTick& tick) const {
 
 // The load is assumed to drift like a random walk, unless it comes from paced clients.
 double DemandStage::prior_error(const RoleTick& tick) const {
-    constexpr double drift_share = 0.05;  // within level_window_s, as production traffic does
-    return drift_share * std::sqrt(horizon_s(tick) / level_window_s) * randomness(tick);
+    return forecast::usual_drift(horizon_s(tick)) * randomness(tick);
 }
 
 // Forecasts also miss by the noise of random arrivals, for which the role has its headroom.
 double DemandStage::error_beyond_noise(double load, const RoleTick& tick) const {
     constexpr double noise_deviations = 0.5;  // its mean distance is 0.8, but scrapes overstate the noise
-    const double error = score_.error(prior_error(tick));
+    const double error = error_.share(prior_error(tick));
     const double noise = noise_deviations * ratio(std::min(swing(tick), random_swing_), std::sqrt(load));
     return std::sqrt(std::max(0.0, error * error - noise * noise));
 }
 
-std::optional<double> DemandStage::recurring(double seconds) const {
-    if (!score_.period_counts()) return std::nullopt;
-    return std::max(cycles_.peak_ahead(seconds), days_.peak_ahead(seconds));
-}
-
-// A known period says more than a trend. After a trial, the load rises only because the fleet has grown.
+// After a trial, the load rises only because the fleet has grown.
 double DemandStage::trend(double level, double seconds, const RoleTick& tick) const {
-    const bool repeats = score_.period_counts() && cycles_.peak_ahead(0.0);
-    if (repeats || tick.uncovering || !tick.rules.has(Rule::trend)) return level;
+    if (tick.uncovering || !tick.rules.has(Rule::trend)) return level;
     return std::clamp(series_.ahead(seconds), level, plausible(level));
 }
 
-double DemandStage::expected(double level, double seconds, const RoleTick& tick) const {
-    return std::max(score_.trend_counts() ? trend(level, seconds, tick) : level,
-                    recurring(seconds).value_or(0.0));
+forecast::Forecasts DemandStage::forecasts(double level, double seconds, const RoleTick& tick) const {
+    return patterns_.forecasts(level, trend(level, seconds, tick), seconds);
 }
 
 Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
@@ -230,18 +218,23 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     if (tick.awaited && tick.counted_replicas > Replicas{0}) d.traffic.idle = false;
     if (traffic.floor) d.basis = DemandBasis::traffic;
     if (d.traffic.idle) d.basis = DemandBasis::idle;
+    d.usual_margin = forecast::usual_gain(allowed_misses(tick.role, config)) * prior_error(tick);
+    d.tuning = tick.tuning.value_or(backtest::usual_tuning(d.usual_margin, tick.startup.count()));
     if (!d.measured) return d;
 
     d.overloaded = served_ >= full_share * tick.ready_engines();
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
     if (tick.unserved || tick.gateway_silent_since) d.hidden_load = series_.highest();
     // A minimum of 0 says that the first requests after a pause may wait.
-    if (!d.traffic.idle || config.minimum(tick.role) > Replicas{0})
-        d.burst_floor = tick.rules.part(
-            Rule::burst_floor,
-            std::max(0.0, bursts_.load(allowed_misses(tick.role, config)) - tick.warm_engines));
-    if ((d.traffic.idle || stopped) && !recurring(0.0) && d.burst_floor <= 0.0 &&
-        traffic.predicted_load <= negligible_load) {
+    if ((!d.traffic.idle || config.minimum(tick.role) > Replicas{0}) && tick.rules.has(Rule::tuned_minimum))
+        d.minimum = d.tuning.minimum;
+    d.arrived = series_.mean(1);
+    d.held_back = is_held_back(tick);
+    d.forecasts = forecasts(series_.level(), d.horizon.count(), tick);
+    d.last_week = patterns_.calendar.peak(forecast::Calendar::week_days, d.horizon.count()).value_or(0.0);
+    const bool expects_more = d.forecasts[d.tuning.forecast] > series_.level() + negligible_load ||
+                              patterns_.recurring(0.0) || traffic.predicted_load > negligible_load;
+    if ((d.traffic.idle || stopped) && !expects_more) {
         d.rps = 0.0;
         return d;
     }
@@ -250,21 +243,30 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.swing = swing(tick);
     d.jumping = series_.jumping();
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
+    d.error = std::max(error_beyond_noise(d.load, tick), capacity_error * randomness(tick));
+    if (const auto gain = fixed_gain(tick.role, config))
+        d.fixed_margin = std::min(*gain * d.error, max_margin_share);
+    plan_ahead(d, tick);
+    return d;
+}
+
+// Sets the forecast with its margin.
+void DemandStage::plan_ahead(Demand& d, const RoleTick& tick) const {
     const double horizon = d.horizon.count();
     const double later = horizon + tick.blocked.count();
-    const double likely = expected(d.load, horizon, tick);
-    d.error = std::max(error_beyond_noise(d.load, tick), capacity_error * randomness(tick));
+    const double likely = d.forecasts[d.tuning.forecast];
+    const bool recurs =
+        likely > d.load && (patterns_.recurring(horizon) >= likely || likely > trend(d.load, horizon, tick));
     // A role that has to order anyway gets its whole margin.
     const double measured_s = step_s_ * static_cast<double>(series_.size());
     const double settled = d.load > tick.ready_engines() ? 1.0 : std::min(1.0, measured_s / first_margin_s);
-    const double share =
-        tick.rules.part(Rule::margin, settled * std::min(tick.gain * d.error, max_margin_share));
+    const double share = tick.rules.part(Rule::margin, settled * d.fixed_margin.value_or(d.tuning.margin));
     // A trend and its margin together stay plausible.
-    const double known = std::max(d.load, recurring(horizon).value_or(0.0));
+    const double known = recurs ? likely : d.load;
     d.margin = std::min(likely * share, std::max(plausible(d.load), known * (1.0 + share)) - likely);
     d.forecast = likely + d.margin;
-    if (recurring(horizon) >= likely && likely > d.load) d.basis = DemandBasis::recurrence;
-    const double predicted = traffic.predicted_load - std::max(0.0, traffic.window_load - d.load);
+    if (recurs) d.basis = DemandBasis::recurrence;
+    const double predicted = d.traffic.predicted_load - std::max(0.0, d.traffic.window_load - d.load);
     if (predicted > d.forecast) {
         d.forecast = predicted;
         d.margin = 0.0;
@@ -272,20 +274,17 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     }
     // An order that cannot be topped up for a while assumes that a rise goes on at its relative pace.
     const double risen =
-        recurring(0.0)
-            ? expected(d.load, later, tick)
+        recurs || patterns_.recurring(0.0)
+            ? forecasts(d.load, later, tick)[d.tuning.forecast]
             : std::min(d.load * std::pow(ratio(likely, d.load, 1.0), later / horizon), plausible(d.load));
     d.load_until_next_order = std::max(risen, d.forecast);
-    return d;
 }
 
 void DemandStage::scale(double factor) {
     if (factor == 1.0) return;
     series_.scale(factor);
-    cycles_.scale(factor);
-    days_.scale(factor);
-    score_.scale(factor);
-    bursts_.scale(factor);
+    patterns_.scale(factor);
+    error_.scale(factor);
     last_load_.scale(factor);
     request_cost_.scale(factor);
 }

@@ -1,15 +1,14 @@
 // How much work will arrive when a replica that is ordered now is ready?
 //
-// Arriving load is the load that was served plus the growth of the backlog. The forecast is its level, or a
-// trend or period that has predicted better. The margin is the gain times the error of past forecasts.
+// Arriving load is the load that was served plus the growth of the backlog. The tuning says which forecast of
+// it counts, and with what margin.
 #pragma once
 
 #include <vector>
 
 #include "forecast/load/load_series.hpp"
-#include "forecast/load/recurrence.hpp"
-#include "plan/pipeline/demand/burst_floor.hpp"
-#include "plan/pipeline/demand/forecast_score.hpp"
+#include "forecast/load/patterns.hpp"
+#include "plan/pipeline/demand/forecast_error.hpp"
 #include "plan/pipeline/demand/last_load.hpp"
 #include "plan/pipeline/demand/request_cost.hpp"
 #include "plan/pipeline/demand/traffic.hpp"
@@ -26,14 +25,21 @@ struct Demand {
     double load = 0.0;
     double served = 0.0;  // in the last interval, like the next two
     double tokens_per_s = 0.0;
-    double busy_share = 0.0;  // of the engines' time
-    double request_s = 0.0;   // that a request spends decoding
-    bool saturated = false;   // the engines run at a limit and report no queue
-    double swing = 0.0;       // standard deviation at a load of 1
-    double forecast = 0.0;    // within the horizon
-    double margin = 0.0;      // the part of `forecast` for its error
-    double error = 0.0;       // of past forecasts beyond random arrivals, as a share of the load
-    double burst_floor = 0.0;
+    double busy_share = 0.0;             // of the engines' time
+    double request_s = 0.0;              // that a request spends decoding
+    bool saturated = false;              // the engines run at a limit and report no queue
+    double swing = 0.0;                  // standard deviation at a load of 1
+    double forecast = 0.0;               // within the horizon
+    double margin = 0.0;                 // the part of `forecast` for its error
+    double error = 0.0;                  // of past forecasts beyond random arrivals, as a share of the load
+    double arrived = 0.0;                // in the last interval
+    bool held_back = false;              // that load is low only because requests go unserved
+    forecast::Forecasts forecasts;       // by each method, without a margin
+    double last_week = 0.0;              // the highest load within the horizon, a week ago
+    double usual_margin = 0.0;           // as a share of the forecast, like the next
+    std::optional<double> fixed_margin;  // by a setting
+    Tuning tuning;
+    Replicas minimum{};                  // of the tuning, while it applies
     double hidden_load = 0.0;            // what the engines got before a gateway began to hold requests back
     double load_until_next_order = 0.0;  // the peak until an order that follows this one can be ready
     std::optional<double> rps;
@@ -56,7 +62,7 @@ public:
     // The unit of load has changed.
     void scale(double factor);
     // Of the last days, as a mean of minutes.
-    [[nodiscard]] double highest_load() const { return days_.highest(); }
+    [[nodiscard]] double highest_load() const { return patterns_.days.highest(); }
     [[nodiscard]] double request_load() const { return request_cost_.load; }
     [[nodiscard]] LastLoad& last_load() { return last_load_; }
     [[nodiscard]] const LastLoad& last_load() const { return last_load_; }
@@ -67,24 +73,24 @@ public:
         Dropped<std::vector<double>> gone_list;
         Dropped<bool> gone_flag;
         double earlier_evidence = 0.0;
-        a(series_, cycles_, days_, gone_list, Dropped<std::vector<std::pair<double, double>>>{}, gone,
-          served_, random_swing_, hidden_for_s_, requests_, requests_s_, unheard_, saturated_s_, idle_s_,
-          blind_s_, carried_, ever_measured_, unheard_since_, silent_);
+        a(series_, patterns_.cycles, patterns_.days, gone_list,
+          Dropped<std::vector<std::pair<double, double>>>{}, gone, served_, random_swing_, hidden_for_s_,
+          requests_, requests_s_, unheard_, saturated_s_, idle_s_, blind_s_, carried_, ever_measured_,
+          unheard_since_, silent_);
         a.added(gone_list, gone, gone, gone, gone, gone, gone, tokens_per_s_, busy_share_, request_s_,
-                request_cost_.load, earlier_evidence, gone_flag, gone_flag, bursts_, score_, last_load_,
-                request_cost_.evidence);
+                request_cost_.load, earlier_evidence, gone_flag, gone_flag, gone_list, error_, last_load_,
+                request_cost_.evidence, patterns_.calendar);
         if (earlier_evidence > 0.0) request_cost_.convert_evidence(earlier_evidence);
     }
 
 private:
-    static constexpr double day_bucket_s = 300.0;  // finds periods from 1 to 30 hours
-
     [[nodiscard]] double horizon_s(const RoleTick& tick) const {
         return tick.startup.count() + 2.0 * step_s_;
     }
-    [[nodiscard]] std::optional<double> recurring(double seconds) const;
     [[nodiscard]] double trend(double level, double seconds, const RoleTick&) const;
-    [[nodiscard]] double expected(double level, double seconds, const RoleTick&) const;
+    [[nodiscard]] forecast::Forecasts forecasts(double level, double seconds, const RoleTick&) const;
+    [[nodiscard]] bool is_held_back(const RoleTick&) const;
+    void plan_ahead(Demand&, const RoleTick&) const;
     [[nodiscard]] double swing(const RoleTick&) const;
     [[nodiscard]] double randomness(const RoleTick&) const;
     [[nodiscard]] double prior_error(const RoleTick&) const;
@@ -96,10 +102,8 @@ private:
 
     double step_s_;
     forecast::LoadSeries series_;
-    forecast::Recurrence cycles_{swing_window_s};
-    forecast::Recurrence days_{day_bucket_s};
-    ForecastScore score_;
-    BurstFloor bursts_;
+    forecast::Patterns patterns_;
+    ForecastError error_;
     RequestCost request_cost_;
     LastLoad last_load_;
     double served_ = 0.0;

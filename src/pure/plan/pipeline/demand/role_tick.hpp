@@ -27,11 +27,11 @@ struct RoleTick {
     Replicas counted_replicas{};  // ready and starting
     Replicas unavailable{};       // lost, overdue, stuck or disrupted, and to be replaced if needed
     Replicas stuck{};
-    Replicas disrupted{};        // of the ready ones, which serve until they are removed
-    double ranks = 1.0;          // engines per replica
-    double engine_weight = 1.0;  // of a mean reporting engine, in engines of the reference pool
-    double warm_engines = 0.0;   // that a quick pool can add to a burst
-    double gain = 0.0;           // forecast errors in the margin
+    Replicas disrupted{};          // of the ready ones, which serve until they are removed
+    double ranks = 1.0;            // engines per replica
+    double engine_weight = 1.0;    // of a mean reporting engine, in engines of the reference pool
+    double warm_engines = 0.0;     // that a quick pool can add to a burst
+    std::optional<Tuning> tuning;  // empty until the backtest has run
     Seconds startup{0.0};
     Seconds blocked{
         0.0};  // how long a scale-up is expected to stay unacknowledged, which blocks the next one

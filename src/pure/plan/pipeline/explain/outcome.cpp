@@ -53,6 +53,28 @@ DemandBasis basis_of(const RoleStages& c) {
     return unserved && c.facts.demand.measured ? DemandBasis::unserved : c.facts.demand.basis;
 }
 
+// Where the tuned minimum needs more replicas than the forecast does, it is stated as the forecast.
+void write_forecast(const Facts& facts, Stages& s) {
+    const Demand& demand = facts.demand;
+    const double ranks = facts.tick.ranks;
+    const double engines = facts.capacity.engines_for(demand.forecast);
+    s.demand.load = demand.load / ranks;
+    s.demand.forecast = demand.forecast / ranks;
+    s.demand.margin = demand.margin / ranks;
+    s.demand.forecast_error = demand.error;
+    if (demand.forecast > 0.0) s.capacity.utilization = demand.forecast / engines;
+    if (demand.minimum > Replicas{0}) s.demand.burst_floor = static_cast<double>(demand.minimum.count());
+    if (facts.tuned_minimum() > facts.tick.replicas_for(engines)) {
+        if (s.demand.basis == demand.basis) s.demand.basis = DemandBasis::bursts;
+        s.demand.forecast = s.demand.burst_floor;
+        s.capacity.utilization = facts.capacity.usable_share;
+        s.demand.margin = 0.0;
+    }
+    s.demand.margin_parts = MarginParts{.error = *s.demand.margin};
+    s.capacity.gain = ratio(demand.fixed_margin.value_or(demand.tuning.margin), demand.error);
+    s.tuning = facts.tick.tuning;
+}
+
 Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence,
                  const std::optional<MeasuredOutcomes>& measured) {
     Stages s;
@@ -60,21 +82,9 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
     s.demand.horizon = c.facts.demand.horizon;
     s.demand.traffic_disagrees =
         c.facts.demand.traffic.disagrees && c.facts.growth.symptom != Symptom::traffic_count;
-    if (c.facts.demand.measured) {
-        s.demand.load = c.facts.demand.load / c.facts.tick.ranks;
-        s.demand.forecast = c.facts.demand.forecast / c.facts.tick.ranks;
-        s.demand.margin = c.facts.demand.margin / c.facts.tick.ranks;
-        if (c.facts.demand.burst_floor > 0.0)
-            s.demand.burst_floor = c.facts.demand.burst_floor / c.facts.tick.ranks;
-        s.demand.margin_parts = MarginParts{.error = *s.demand.margin};
-        s.demand.forecast_error = c.facts.demand.error;
-        if (c.facts.demand.forecast > 0.0)
-            s.capacity.utilization =
-                c.facts.demand.forecast / c.facts.capacity.engines_for(c.facts.demand.forecast);
-    }
+    if (c.facts.demand.measured) write_forecast(c.facts, s);
     s.capacity.bottleneck = cost.bottleneck;
     if (c.facts.capacity.usable_share < 1.0) s.capacity.learned_limit = c.facts.capacity.usable_share;
-    s.capacity.gain = c.facts.tick.gain;
     if (c.facts.growth.symptom)
         s.trial = {*c.facts.growth.symptom, c.facts.growth.level, c.recommended.on_trial};
     s.baselines = c.facts.growth.baselines;

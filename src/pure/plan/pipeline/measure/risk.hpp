@@ -5,19 +5,15 @@
 #include <cmath>
 
 #include "core/config.hpp"
+#include "forecast/load/drift.hpp"
 
 namespace dynaplan::plan::pipeline {
+
+using forecast::normal_deviate;
 
 // The share of requests that may miss the target that `percentile` belongs to.
 inline double allowed_misses(const std::optional<double>& percentile, const PlannerConfig& config) {
     return 1.0 - percentile.value_or(config.slo_attainment) / 100.0;
-}
-
-// The standard normal deviate that is exceeded with this probability (Tukey's lambda approximation).
-inline double normal_deviate(double tail) {
-    constexpr double scale = 4.91;
-    constexpr double lambda = 0.14;
-    return std::max(0.0, scale * (std::pow(1.0 - tail, lambda) - std::pow(tail, lambda)));
 }
 
 // The same for the strictest target of a role.

@@ -1,0 +1,85 @@
+// Tunes the scaling of one role. Every candidate scales a shadow fleet through the measured load, and the
+// cheapest one that met the error budget scales the real fleet.
+#pragma once
+
+#include <optional>
+
+#include "backtest/candidates.hpp"
+#include "backtest/incidents.hpp"
+
+namespace dynaplan::backtest {
+
+// A measured time of the real fleet. Loads are in replicas.
+struct Interval {
+    double end = 0.0;  // in seconds, from any origin
+    double seconds = 0.0;
+    double load = 0.0;
+    forecast::Forecasts forecasts{};  // at its end
+    double ready = 0.0;
+    std::optional<double> missed{};  // the share of its requests that more replicas would have served in time
+};
+
+// The tuning of a role that has no history.
+[[nodiscard]] Tuning usual_tuning(double usual_margin, double startup_s);
+
+class Tuner {
+public:
+    void add(const Interval&, const Conditions&);
+    // The unit of load has changed.
+    void scale(double factor);
+
+    // Empty until the first round.
+    [[nodiscard]] const std::optional<Tuning>& tuning() const { return tuning_; }
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(candidates_, open_, last_end_, now_, fresh_at_, rescaled_, seconds_, work_, real_missed_,
+          incidents_, highest_, real_, load_factor_, chosen_, tuning_);
+        if constexpr (Archive::reading) {
+            if (!is_sound()) *this = {};
+        }
+    }
+
+private:
+    // Sums of the intervals that wait for a round, over their seconds.
+    struct Open {
+        bool fresh = false;
+        double aged_s = 0.0;  // with the gaps
+        double seconds = 0.0;
+        double work = 0.0;
+        double ready = 0.0;
+        double judged_s = 0.0;
+        double missed = 0.0;
+        forecast::Forecasts highest{};  // the real fleet is sized for each interval
+        template <class Archive>
+        void archive(Archive& a) {
+            a(fresh, aged_s, seconds, work, ready, judged_s, missed, highest.loads);
+        }
+    };
+
+    void run(const Open&, const Conditions&);
+    void calibrate(const Open&, const Round&, const Conditions&);
+    [[nodiscard]] double allowed_misses(const Conditions&) const;
+    void choose(const Conditions&);
+    [[nodiscard]] Tuning describe(const Conditions&) const;
+    [[nodiscard]] double mean_load() const;
+    [[nodiscard]] bool is_sound() const;
+
+    Candidates candidates_;
+    Open open_;
+    std::optional<double> last_end_;
+    double now_ = 0.0;       // unlike the intervals' clock, it never goes back
+    double fresh_at_ = 0.0;  // the first round after the last gap
+    double rescaled_ = 1.0;  // since the last round
+    double seconds_ = 0.0;   // decayed sums
+    double work_ = 0.0;
+    double real_missed_ = 0.0;
+    Incidents incidents_;
+    double highest_ = 0.0;      // of the level; it fades
+    ShadowQueue real_;          // of the replicas that really were ready
+    double load_factor_ = 1.0;  // makes that shadow miss as often as the real fleet does
+    Candidate chosen_;
+    std::optional<Tuning> tuning_;
+};
+
+}  // namespace dynaplan::backtest

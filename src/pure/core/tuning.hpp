@@ -1,0 +1,38 @@
+// How the default policy scales a role, and what that would have achieved on the load of the last days.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "core/units.hpp"
+
+namespace dynaplan {
+
+// `period` adds a period that has been found in the load, and `trend` a steady rise as well. The last two
+// take the rises of the calendar in place of a period of hours.
+enum class ForecastKind : std::uint8_t { level, period, trend, yesterday, last_week };
+inline constexpr std::size_t forecast_kinds = static_cast<std::size_t>(ForecastKind::last_week) + 1;
+std::string_view to_string(ForecastKind);
+
+struct Tuning {
+    ForecastKind forecast = ForecastKind::trend;
+    double margin = 0.0;  // as a share of the forecast
+    Seconds window{0.0};  // for which the highest need is kept
+    Replicas minimum{};
+
+    // The backtest of these four.
+    Seconds tested{0.0};      // older load counts less, so this approaches 3 days
+    double attainment = 1.0;  // 0..1, without the misses that replicas do not prevent
+    double replicas = 0.0;    // the mean
+    bool reaches_setting = true;
+    std::optional<double> replicas_to_reach{};  // otherwise, the mean of the cheapest candidate that does
+
+    template <class Archive>
+    void archive(Archive& a) {
+        a(forecast, margin, window, minimum, tested, attainment, replicas, reaches_setting,
+          replicas_to_reach);
+    }
+};
+
+}  // namespace dynaplan

@@ -1,0 +1,33 @@
+#include "forecast/load/patterns.hpp"
+
+#include <algorithm>
+
+namespace dynaplan::forecast {
+
+void Patterns::add(double load, double level, double seconds) {
+    cycles.add(load, seconds);
+    days.add(load, seconds);
+    calendar.add(level, seconds);
+}
+
+void Patterns::scale(double factor) {
+    cycles.scale(factor);
+    days.scale(factor);
+    calendar.scale(factor);
+}
+
+std::optional<double> Patterns::recurring(double seconds) const {
+    return std::max(cycles.peak_ahead(seconds), days.peak_ahead(seconds));
+}
+
+Forecasts Patterns::forecasts(double level, double trend, double seconds) const {
+    const double period = std::max(level, recurring(seconds).value_or(0.0));
+    // A short period says more about a rise than its slope does.
+    const double soon = std::max(level, cycles.peak_ahead(seconds).value_or(trend));
+    // These two leave out the daily period, which goes on expecting a working day for much of a Saturday.
+    const double yesterday = calendar.ahead(1, level, seconds).value_or(level);
+    const double last_week = calendar.ahead(Calendar::week_days, level, seconds).value_or(yesterday);
+    return {{level, period, std::max(soon, period), std::max(soon, yesterday), std::max(soon, last_week)}};
+}
+
+}  // namespace dynaplan::forecast
