@@ -285,6 +285,8 @@ paths:
       parameters:
         - {name: last, in: query, description: A duration of up to 400 days., schema: {type: string, default: 7d}}
         - {name: hourly, in: query, description: Adds `hourly`., schema: {type: string}}
+        - {name: if_slo_attainment, in: query, description: "In percent. Adds an entry to `what_if`, which takes up to 6.", schema: {type: number}}
+        - {name: if_startup_time_s, in: query, description: Adds an entry to `what_if`., schema: {type: number}}
       responses:
         "200":
           description: The sums by deployment and in total.
@@ -726,6 +728,17 @@ components:
         advised_gpu_hours: {type: number, nullable: true, description: Had the planner scaled in the advisory hours.}
         advised_cost: {type: number, nullable: true}
         advised_attainment: {type: number, nullable: true}
+        what_if:
+          type: array
+          description: Had the planner scaled with another setting or startup time.
+          items:
+            type: object
+            properties:
+              slo_attainment: {type: number}
+              startup_time_s: {type: number}
+              gpu_hours: {type: number, nullable: true}
+              cost: {type: number, nullable: true}
+              attainment: {type: number, nullable: true}
         attainment_setting: {type: number, nullable: true, description: From 0 to 1.}
         reliable: {type: boolean, description: Of the saving. False with any of the first four marks.}
         advice_reliable: {type: boolean}

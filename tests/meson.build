@@ -78,6 +78,7 @@ subdir('score')
 # Not in that folder's file, which must also build against commits without the backtest.
 backtest_table = executable('backtest_table', 'score/backtest_table.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: [score_deps, backtest_dep], build_by_default: false)
+backtest_bench = executable('backtest_bench', 'bench/backtest_bench.cpp', dependencies: [backtest_dep, sim_dep, fmt_dep], build_by_default: false)
 subdir('integration')
 subdir('fuzz')
 # Likewise: build/tests/bench. Nothing is judged by time: the test only runs every row once.
@@ -99,6 +100,8 @@ foreach name : ['report_program_test', 'simulate_program_test']
 endforeach
 test('history_program_test', find_program('python3'), suite: 'unit', timeout: 300, depends: dynaplan,
   args: [files('program/history_program_test.py'), dynaplan])
+test('estimate_program_test', find_program('python3'), suite: 'unit', timeout: 300, depends: dynaplan,
+  args: [files('program/estimate_program_test.py'), dynaplan])
 subdir('browser')
 subdir('docs')
 subdir('stored')
@@ -122,4 +125,4 @@ foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table, bare_drain, bare_reader,
-  live_fleet, backtest_table)
+  live_fleet, backtest_table, backtest_bench)

@@ -45,6 +45,7 @@ int main(int argc, char** argv) {
     app.require_subcommand(1);
     app.footer(
         "Examples:\n"
+        "  dynaplan estimate http://prometheus:9090    see what it would save\n"
         "  dynaplan config check planner.yaml          validate a configuration\n"
         "  dynaplan serve --config planner.yaml        run the planner\n"
         "  dynaplan decisions watch --exec ./scale.sh  apply its decisions\n"
@@ -55,6 +56,7 @@ int main(int argc, char** argv) {
         "  dynaplan simulate requests.csv              compare policies on your traffic\n"
         "\n"
         "Run 'dynaplan help COMMAND' for details. Options without a command are passed to serve.");
+    add_estimate_command(app, exit_code);
     add_serve_command(app, exit_code);
     add_config_command(app, exit_code, preflight);
     add_status_command(app, exit_code);

@@ -32,7 +32,7 @@ app_serve_src = files(
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp', 'serve/deployment_reloader.cpp',
   'serve/deployment_changes.cpp', 'serve/deployment_review.cpp', 'serve/config_copy.cpp', 'serve/operator_routes.cpp',
-  'serve/served_deployment_pause.cpp', 'serve/status_json.cpp',
+  'serve/served_deployment_pause.cpp', 'serve/status_json.cpp', 'input/model_estimates.cpp',
 )
 app_serve_units = custom_target(command: unify, output: units.format('app_serve').split(),
   input: app_serve_src)
@@ -57,7 +57,7 @@ app_cli_src = files(
   'cli/simulate/simulate_runs.cpp', 'cli/simulate/simulate_setup.cpp', 'cli/simulate/simulate_summary.cpp',
   'cli/simulate/simulated_engine.cpp', 'cli/simulate/simulated_recording.cpp', 'cli/simulate/simulated_workload.cpp',
   'cli/simulate/simulate_verdict.cpp', 'cli/simulate/simulated_fleet.cpp', 'cli/simulate/simulated_pools.cpp',
-  'cli/simulate/simulate_costs.cpp',
+  'cli/simulate/simulate_costs.cpp', 'cli/operate/command_estimate.cpp',
 )
 app_cli_units = custom_target(command: unify, output: units.format('app_cli').split(),
   input: app_cli_src)

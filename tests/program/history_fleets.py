@@ -74,11 +74,11 @@ class Backfill:
         for is_streaming in ("true", "false"):
             self.target(SGLANG, half, engine_type=engine_type, is_streaming=is_streaming, **labels)
 
-    def serve(self, folder: pathlib.Path, *flags: str) -> Program:
+    def serve(self, folder: pathlib.Path, *flags: str, limit_s: int = 120) -> Program:
         (folder / "samples").write_text("".join(self.lines) + "# EOF\n")
         (folder / "prometheus.yml").write_text("{}")
         subprocess.run(["promtool", "tsdb", "create-blocks-from", "openmetrics", "--max-block-duration=2000h", folder / "samples",
-                        folder / "data"], check=True, stdout=subprocess.DEVNULL, timeout=120)
+                        folder / "data"], check=True, stdout=subprocess.DEVNULL, timeout=limit_s)
         return Program("prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data",
                        "--storage.tsdb.retention.time=10y", "--web.listen-address=127.0.0.1:0", *flags)
 

@@ -72,6 +72,8 @@ class Live(UsageCase):
         self.assertNotIn("\ndynaplan_backtest_saved_gpu_hours", planner.call("GET", "/metrics")[1])
         models.configure({"advisory": True, "scale_down_window_s": 1})
         until(lambda: self.total(models)["advised_gpu_hours"], "the advice has a price")
+        self.assertRegex(models.run("usage", "--if-startup-time", "10").stdout, r"IF STARTED IN 10 S\n.* at [\d.]+%\n")
+        self.assertEqual(planner.call("GET", "/v1/usage?if_slo_attainment=x")[0], 400)
         until(lambda: re.search(r"ADVISED +STATUS\n\S+ +3/3 .* [12] +Advisory", models.run("status").stdout), "status shows the advice")
         models.run("pause")
         until(lambda: "paused" in self.total(models)["marks"], "the pause is marked")
@@ -169,6 +171,21 @@ class Stored(UsageCase):
         self.assertAlmostEqual(code["advised_gpu_hours"] / 48, 5.1, delta=0.2)
         self.assertRegex(self.offline("usage", "--journal", "journal").stdout,
                          r"WITH DYNAPLAN\nchat .* loss of [\d.]+ \(\d+%\) +-\ncode .* - +- +- +4\d\d at 9[\d.]+% \*\n")
+
+    def test_what_if(self) -> None:
+        self.write_days("chat", lambda load: load + 1.5)
+        self.write_days("code", lambda load: 12, control=1)
+        words = ("usage", "--journal", "journal", "--if-slo-attainment", "99", "--if-startup-time", "0", "--if-startup-time", "1800")
+        answer = json.loads(self.offline(*words, "--json").stdout)
+        for row, today in zip(answer["deployments"], ("gpu_hours", "advised_gpu_hours")):
+            same, quick, slow = row["what_if"]
+            self.assertAlmostEqual(same["gpu_hours"], row[today], delta=0.01)
+            self.assertGreater(quick["attainment"], same["attainment"])
+            self.assertLess(quick["gpu_hours"], slow["gpu_hours"])
+        self.assertAlmostEqual(answer["total"]["what_if"][1]["cost"], sum(row["what_if"][1]["cost"] for row in answer["deployments"]))
+        self.assertRegex(self.offline(*words).stdout,
+                         r"IF SET TO 99% +IF STARTED IN 0 S +IF STARTED IN 1800 S\nchat .*( +\d+ at [\d.]+%){3}\n")
+        self.assertIn("--if-slo-attainment", self.offline("usage", "--if-slo-attainment", "0.95", code=2).stderr)
 
     def test_a_damaged_load_history_is_named_and_the_ledger_stands_in(self) -> None:
         blocks = self.write_days("chat", lambda load: load + 0.5)

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <exception>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,18 @@ Day with_fixed_fleet(Day day) {
     return day;
 }
 
+// The smallest that reaches the setting.
+double fixed_replicas_of(const Day& day) {
+    std::int64_t missing = 0;
+    std::int64_t reaching = 2 * with_fixed_fleet(day).deployment.min_replicas;
+    while (reaching - missing > 1) {
+        const std::int64_t count = std::midpoint(missing, reaching);
+        const Figures fixed = run_hpa(day, {.minimum = count, .maximum = count}).figures();
+        (fixed.attainment >= day.deployment.slo_attainment ? reaching : missing) = count;
+    }
+    return static_cast<double>(reaching);
+}
+
 double median_of(std::vector<double> values) {
     std::ranges::sort(values);
     return values.at(values.size() / 2);
@@ -50,6 +63,7 @@ void print_table() {
     constexpr double close_share = 0.05;
     std::vector<double> hpa_ratios;
     std::vector<double> advice_ratios;
+    std::vector<double> over_fixed;
     int close = 0;
     fmt::print("| Day | Tuned HPA, true | backtest | Dynaplan, true | advice |\n|---|---|---|---|---|\n");
     for (const auto days : {wandering_days, production_loads, tenant_loads}) {
@@ -65,6 +79,7 @@ void print_table() {
             }
             const Estimate tuned = estimate_of(own, backtest::baselines_of(own).hpa);
             const Estimate advice = estimate_of(advised, backtest::advice_of(advised));
+            if (days == tenant_loads) over_fixed.push_back(policy.cost / fixed_replicas_of(day));
             hpa_ratios.push_back(tuned.replicas / hpa.cost);
             advice_ratios.push_back(advice.replicas / policy.cost);
             close += std::abs(advice_ratios.back() - 1.0) <= close_share &&
@@ -82,6 +97,8 @@ void print_table() {
         fmt::print("Replicas of the {} over the true ones: {:.2f} to {:.2f}, median {:.2f}\n", name,
                    std::ranges::min(ratios), std::ranges::max(ratios), median_of(ratios));
     fmt::print("The advice is within 5% and 1 point on {} of {} days\n", close, advice_ratios.size());
+    fmt::print("On the tenants, Dynaplan has a median of {:.2f} times the smallest fixed fleet's replicas\n",
+               median_of(over_fixed));
 }
 
 }  // namespace

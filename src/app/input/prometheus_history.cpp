@@ -22,34 +22,6 @@ namespace dynaplan::app {
 
 namespace {
 
-Result<traffic::HistoryQuery> history_query_of(const HistoryRequest& request) {
-    const wire::RequestTraceOptions& reader = request.reader;
-    if (const auto url = net::parse_url(request.source); !url) return tl::unexpected{url.error()};
-    if (reader.columns || reader.time_unit || reader.separator || reader.decimal || reader.date_order ||
-        reader.header_line || reader.keep_outliers || reader.skip_bad_rows)
-        return failure("of the options for trace files, only " + reader.name("row-seconds") +
-                       " applies to a Prometheus URL");
-    const auto period =
-        wire::parse_history_period(request.options.period.value_or("1d"), std::time(nullptr) / 60 * 60);
-    if (!period) return failure(reader.name("period") + ": " + period.error().message);
-    traffic::HistoryQuery query{.period = *period, .selector_option = reader.name("selector")};
-    query.with_fleet = request.with_fleet;
-    if (request.options.selector) {
-        const auto matchers = wire::parse_label_selector(*request.options.selector);
-        if (!matchers) return failure(query.selector_option + ": " + matchers.error().message);
-        query.matchers = *matchers;
-    }
-    // The default step divides the window and is at most 1 minute.
-    const double window = request.window.value_or(Seconds{60.0}).count();
-    query.step = std::llround(std::ceil(reader.row_seconds.value_or(window / std::ceil(window / 60.0))));
-    if ((period->end - period->start) / query.step > traffic::HistoryTable::max_rows) {
-        return failure(fmt::format("the period has more than {} steps of {} s; shorten {} or raise {}",
-                                   traffic::HistoryTable::max_rows, query.step, reader.name("period"),
-                                   reader.name("row-seconds")));
-    }
-    return query;
-}
-
 Result<void> add_endpoint_settings(traffic::RangeServer& server, const AppConfig& config) {
     const MetricsConfig& metrics = config.metrics;
     server.verify_tls = metrics.pulling_ssl_verify || metrics.pulling_ca_bundle;
@@ -147,19 +119,14 @@ Result<RequestFiles> trace_of_history(const std::string& url, const traffic::His
 }
 
 Result<RequestFiles> query_history(const HistoryRequest& request, traffic::HistoryQuery query,
-                                   const AppConfig& config, bool configured_server) {
-    traffic::RangeServer server{.url = request.source,
-                                .ca_bundle = config.metrics.pulling_ca_bundle.value_or("")};
-    server.cancelled = [] { return interrupted(); };
-    if (request.reader.from_config)
-        server.total_timeout = std::chrono::seconds{20};  // a warm-up delays startup
-    for (auto* timeout : {&server.contact_timeout, &server.query_timeout, &server.total_timeout})
-        *timeout = std::max(*timeout, std::chrono::ceil<std::chrono::seconds>(config.traffic.query_timeout));
-    if (configured_server) {
-        if (auto added = add_endpoint_settings(server, config); !added) return tl::unexpected{added.error()};
-    }
+                                   const AppConfig& config) {
+    auto server = history_server_of(request.source, config);
+    if (!server) return tl::unexpected{server.error()};
+    if (request.reader.from_config)  // a warm-up delays startup
+        server->total_timeout = std::max(
+            std::chrono::seconds{20}, std::chrono::ceil<std::chrono::seconds>(config.traffic.query_timeout));
     query.model = config.deployment.model_name.value_or("");
-    auto table = traffic::read_history_table(std::move(server), query);
+    auto table = traffic::read_history_table(std::move(*server), query);
     if (!table) return tl::unexpected{table.error()};
     if (request.window && request.window->count() < static_cast<double>(table->grid.step)) {
         table->metrics.warnings.push_back(fmt::format(
@@ -180,6 +147,61 @@ Result<RequestFiles> query_history(const HistoryRequest& request, traffic::Histo
 
 }  // namespace
 
+Result<traffic::HistoryQuery> history_query_of(const HistoryRequest& request) {
+    const wire::RequestTraceOptions& reader = request.reader;
+    if (const auto url = net::parse_url(request.source); !url) return tl::unexpected{url.error()};
+    if (reader.columns || reader.time_unit || reader.separator || reader.decimal || reader.date_order ||
+        reader.header_line || reader.keep_outliers || reader.skip_bad_rows)
+        return failure("of the options for trace files, only " + reader.name("row-seconds") +
+                       " applies to a Prometheus URL");
+    const auto period =
+        wire::parse_history_period(request.options.period.value_or("1d"), std::time(nullptr) / 60 * 60);
+    if (!period) return failure(reader.name("period") + ": " + period.error().message);
+    traffic::HistoryQuery query{.period = *period, .selector_option = reader.name("selector")};
+    query.with_fleet = request.with_fleet;
+    if (request.options.selector) {
+        const auto matchers = wire::parse_label_selector(*request.options.selector);
+        if (!matchers) return failure(query.selector_option + ": " + matchers.error().message);
+        query.matchers = *matchers;
+    }
+    // The default step divides the window and is at most 1 minute.
+    const double window = request.window.value_or(Seconds{60.0}).count();
+    query.step = std::llround(std::ceil(reader.row_seconds.value_or(window / std::ceil(window / 60.0))));
+    if ((period->end - period->start) / query.step > traffic::HistoryTable::max_rows) {
+        return failure(fmt::format("the period has more than {} steps of {} s; shorten {} or raise {}",
+                                   traffic::HistoryTable::max_rows, query.step, reader.name("period"),
+                                   reader.name("row-seconds")));
+    }
+    return query;
+}
+
+Result<traffic::RangeServer> history_server_of(const std::string& source, const AppConfig& config) {
+    traffic::RangeServer server{.url = source, .ca_bundle = config.metrics.pulling_ca_bundle.value_or("")};
+    server.cancelled = [] { return interrupted(); };
+    for (auto* timeout : {&server.contact_timeout, &server.query_timeout, &server.total_timeout})
+        *timeout = std::max(*timeout, std::chrono::ceil<std::chrono::seconds>(config.traffic.query_timeout));
+    if (net::has_same_origin(source, config.metrics.pulling_endpoint)) {
+        if (auto added = add_endpoint_settings(server, config); !added) return tl::unexpected{added.error()};
+    }
+    return server;
+}
+
+std::optional<std::string> history_access_note(const std::string& source, const AppConfig& config) {
+    const MetricsConfig& metrics = config.metrics;
+    const bool configured_server = net::has_same_origin(source, metrics.pulling_endpoint);
+    const bool withheld = !configured_server &&
+                          (metrics.pulling_token || metrics.pulling_token_file || config.traffic.username ||
+                           !config.traffic.headers.empty() || !metrics.pulling_query_params.empty());
+    const auto url = net::parse_url(source);
+    const bool unverified =
+        configured_server && url && url->tls && !metrics.pulling_ssl_verify && !metrics.pulling_ca_bundle;
+    if (!withheld && !unverified) return std::nullopt;
+    return unverified
+               ? "the server's certificate was not verified; set metric_pulling_prometheus_ssl_verify: true"
+               : "the configured credentials, headers and query parameters were not sent, because "
+                 "metric_pulling_prometheus_endpoint (PROMETHEUS_ENDPOINT) names another server";
+}
+
 bool is_http_url(std::string_view source) {
     const std::string scheme = ascii_lower(source.substr(0, 8));
     return scheme.starts_with("http://") || scheme == "https://";
@@ -199,25 +221,12 @@ Result<void> check_history_request(const HistoryRequest& request) {
 TraceResult<RequestFiles> read_prometheus_history(const HistoryRequest& request, const AppConfig& config) {
     const auto query = request.reader.validate().and_then([&] { return history_query_of(request); });
     if (!query) return tl::unexpected{TraceError{query.error(), false}};
-    const MetricsConfig& metrics = config.metrics;
-    const bool configured_server = net::has_same_origin(request.source, metrics.pulling_endpoint);
-    const bool withheld = !configured_server &&
-                          (metrics.pulling_token || metrics.pulling_token_file || config.traffic.username ||
-                           !config.traffic.headers.empty() || !metrics.pulling_query_params.empty());
-    const auto url = net::parse_url(request.source);
-    const bool unverified =
-        configured_server && url && url->tls && !metrics.pulling_ssl_verify && !metrics.pulling_ca_bundle;
-    const std::string note =
-        unverified
-            ? "the server's certificate was not verified; set metric_pulling_prometheus_ssl_verify: true"
-            : "the configured credentials, headers and query parameters were not sent, because "
-              "metric_pulling_prometheus_endpoint (PROMETHEUS_ENDPOINT) names another server";
-    auto trace = query_history(request, *query, config, configured_server);
+    const std::optional<std::string> note = history_access_note(request.source, config);
+    auto trace = query_history(request, *query, config);
     if (!trace)
-        return tl::unexpected{TraceError{
-            {request.source + ": " + trace.error().message + (withheld || unverified ? "; " + note : "")},
-            true}};
-    if (withheld || unverified) trace->warnings.push_back(note);
+        return tl::unexpected{
+            TraceError{{request.source + ": " + trace.error().message + (note ? "; " + *note : "")}, true}};
+    if (note) trace->warnings.push_back(*note);
     return std::move(*trace);
 }
 

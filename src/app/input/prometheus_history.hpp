@@ -9,6 +9,11 @@
 
 #include "app/input/request_files.hpp"
 
+namespace dynaplan::traffic {
+struct HistoryQuery;
+struct RangeServer;
+}  // namespace dynaplan::traffic
+
 namespace dynaplan::app {
 
 struct AppConfig;
@@ -29,6 +34,12 @@ struct HistoryRequest {
 };
 
 bool is_http_url(std::string_view source);
+
+Result<traffic::HistoryQuery> history_query_of(const HistoryRequest& request);
+// Has the credentials in `config` only if the source is the origin of metric_pulling_prometheus_endpoint.
+Result<traffic::RangeServer> history_server_of(const std::string& source, const AppConfig& config);
+// Says that credentials are withheld from the source, or that its certificate is not verified.
+std::optional<std::string> history_access_note(const std::string& source, const AppConfig& config);
 
 // Checks, without connecting, that the options are valid and apply to the source, which need not be a URL.
 Result<void> check_history_request(const HistoryRequest& request);

@@ -38,6 +38,17 @@ net::HttpResponse status_response(const OperatorScope& scope, const net::HttpReq
     return response;
 }
 
+// A value that is no number is out of every range.
+std::vector<double> numbers_in_query(const net::HttpRequest& request, std::string_view wanted) {
+    std::vector<double> numbers;
+    for (const auto& [name, text] : request.query) {
+        if (name != wanted) continue;
+        const auto value = nlohmann::json::parse(text, nullptr, false);
+        numbers.push_back(value.is_number() ? value.get<double>() : -1.0);
+    }
+    return numbers;
+}
+
 // `waiting` counts the answers under way, which share the disk's thread with the writes.
 void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waiting,
                   const net::HttpRequest& request, net::Reply reply) {
@@ -49,6 +60,13 @@ void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waitin
         return reply.answer(
             net::error_response(net::http_status::bad_request, "last: " + period.error().message));
     period->hourly = asks_for(request, "hourly");
+    const auto what_ifs = usage::what_ifs_of(numbers_in_query(request, "if_slo_attainment"),
+                                             numbers_in_query(request, "if_startup_time_s"));
+    if (!what_ifs)
+        return reply.answer(
+            net::error_response(net::http_status::bad_request,
+                                "if_slo_attainment or if_startup_time_s: " + what_ifs.error().message));
+    period->what_ifs = *what_ifs;
     const std::vector<ServedDeployment*> deployments = scope.deployments();
     if (period->hourly &&
         (usage::hour_of(period->end) - period->first_hour) * std::ssize(deployments) > most_rows) {

@@ -74,8 +74,9 @@ std::vector<PassTotals> typical_passes(const std::vector<EngineActivity>& steps,
     return passes;
 }
 
-// The median over the period, from kube-state-metrics or else from the only planner in this Prometheus.
-Result<void> read_startup(RangeClient& client, const HistoryMetrics& m, HistoryTable& table) {
+}  // namespace
+
+Result<void> read_history_startup(RangeClient& client, const HistoryMetrics& m, HistoryTable& table) {
     const std::int64_t points = std::min<std::int64_t>(table.grid.points, 48);
     const TimeGrid grid{table.grid.start, table.grid.points * table.grid.step / points, points};
     const std::string pods =
@@ -102,8 +103,6 @@ Result<void> read_startup(RangeClient& client, const HistoryMetrics& m, HistoryT
     return {};
 }
 
-}  // namespace
-
 Result<void> read_history_fleet(RangeClient& client, HistoryQuery query, HistoryTable& table) {
     query.engines_only = true;
     const auto engines =
@@ -115,7 +114,7 @@ Result<void> read_history_fleet(RangeClient& client, HistoryQuery query, History
         if (!steps) return tl::unexpected{steps.error()};
         table.fleet.passes = typical_passes(*steps, table);
     }
-    return read_startup(client, *engines, table);
+    return read_history_startup(client, *engines, table);
 }
 
 }  // namespace dynaplan::traffic

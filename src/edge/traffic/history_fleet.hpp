@@ -11,6 +11,7 @@
 namespace dynaplan::traffic {
 
 class RangeClient;
+struct HistoryMetrics;
 struct HistoryQuery;
 struct HistoryTable;
 
@@ -21,6 +22,10 @@ struct HistoryFleet {
     std::optional<double> startup_s{};
     std::vector<PassTotals> passes{};  // for each step, one typical pass of a prompt and one of an answer
 };
+
+// Fills in the startup time of `table.fleet`: the median over the period, from kube-state-metrics or else
+// from the only planner in this Prometheus.
+Result<void> read_history_startup(RangeClient& client, const HistoryMetrics& m, HistoryTable& table);
 
 // Fills in all of `table.fleet` but the hit rate. The hit rate and the columns must have been read.
 Result<void> read_history_fleet(RangeClient& client, HistoryQuery query, HistoryTable& table);

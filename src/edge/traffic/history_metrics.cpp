@@ -13,9 +13,6 @@
 
 namespace dynaplan::traffic {
 
-namespace {
-
-// In order of preference.
 std::vector<RequestCounters> known_request_counters() {
     std::vector<RequestCounters> all;
     const std::string in = metric(MetricsOf::frontend, input_tokens);
@@ -39,6 +36,8 @@ std::vector<RequestCounters> known_request_counters() {
         "cached_tokens_total", "prompt_tokens_total");
     return all;
 }
+
+namespace {
 
 // Ranks of one engine, two jobs on one target and Prometheus replicas all report the same requests.
 std::string without_copies(const HistoryMetrics& m, const std::string& function, const std::string& counter,

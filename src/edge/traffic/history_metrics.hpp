@@ -34,6 +34,9 @@ struct RequestCounters {
     std::string cache_lookups{};  // prompt tokens that were looked up there
 };
 
+// In order of preference.
+std::vector<RequestCounters> known_request_counters();
+
 struct HistoryMetrics {
     RequestCounters counters{};
     std::string matchers{};

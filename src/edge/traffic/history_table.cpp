@@ -286,12 +286,9 @@ Result<HistoryTable> query_history_table(RangeClient& client, const HistoryQuery
     if (auto connected = client.connect(); !connected) return tl::unexpected{connected.error()};
     auto metrics = detect_history_metrics(client, query);
     if (!metrics) return tl::unexpected{metrics.error()};
-    const std::int64_t scrape = metrics->scrape_interval;
-    const std::int64_t step = (query.step + scrape - 1) / scrape * scrape;
-    const std::int64_t points = (query.period.end - query.period.start) / step;
-    if (points == 0) return failure("the period is shorter than one step of " + std::to_string(step) + " s");
-    HistoryTable table{.metrics = std::move(*metrics),
-                       .grid = {query.period.end - points * step, step, points}};
+    auto empty = empty_history_table(std::move(*metrics), query);
+    if (!empty) return empty;
+    HistoryTable table = std::move(*empty);
     if (auto filled = fill_history_table(client, table); !filled) return tl::unexpected{filled.error()};
     if (query.with_fleet) {
         if (auto read = read_hit_rate(client, table); !read) return tl::unexpected{read.error()};
@@ -301,6 +298,15 @@ Result<HistoryTable> query_history_table(RangeClient& client, const HistoryQuery
 }
 
 }  // namespace
+
+Result<HistoryTable> empty_history_table(HistoryMetrics metrics, const HistoryQuery& query) {
+    const std::int64_t scrape = metrics.scrape_interval;
+    const std::int64_t step = (query.step + scrape - 1) / scrape * scrape;
+    const std::int64_t points = (query.period.end - query.period.start) / step;
+    if (points == 0) return failure("the period is shorter than one step of " + std::to_string(step) + " s");
+    return HistoryTable{.metrics = std::move(metrics),
+                        .grid = {query.period.end - points * step, step, points}};
+}
 
 Result<HistoryTable> read_history_table(RangeServer server, const HistoryQuery& query) {
     RangeClient client{std::move(server)};

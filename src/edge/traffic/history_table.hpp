@@ -21,6 +21,8 @@ struct HistoryTable {
     HistoryFleet fleet{};
 };
 
+// With its grid, and without columns.
+Result<HistoryTable> empty_history_table(HistoryMetrics metrics, const HistoryQuery& query);
 Result<HistoryTable> read_history_table(RangeServer server, const HistoryQuery& query);
 
 }  // namespace dynaplan::traffic

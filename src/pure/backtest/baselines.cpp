@@ -141,15 +141,15 @@ Baselines baselines_of(const Series& series) {
     return found;
 }
 
-Alternative advice_of(const Series& series) {
-    const Calibration calibration = calibrate(series);
+Advice advise(const Series& series, const Calibration& calibration) {
     PerRole<ShadowRun> runs;
     for (const Role role : all_roles) {
         if (series.has(role))
             runs[role] = run_default_policy({series, role, calibration.load_factor},
                                             allowed_misses(series, calibration));
     }
-    return alternative_of(series, runs, calibration);
+    const Alternative sums = alternative_of(series, runs, calibration);
+    return {sums, {std::move(runs.prefill.replicas), std::move(runs.decode.replicas)}};
 }
 
 }  // namespace dynaplan::backtest

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "backtest/calibration.hpp"
 
@@ -38,7 +39,16 @@ struct Baselines {
 
 // The series must have a point.
 [[nodiscard]] Baselines baselines_of(const Series&);
-// What the default policy would have done, for a series in which others sized the fleet.
-[[nodiscard]] Alternative advice_of(const Series&);
+
+// What the default policy would have done.
+struct Advice {
+    Alternative sums;
+    PerRole<std::vector<double>> replicas;  // at each point
+};
+[[nodiscard]] Advice advise(const Series&, const Calibration&);
+// The same for a series in which others sized the fleet, and whose misses calibrate it.
+[[nodiscard]] inline Alternative advice_of(const Series& series) {
+    return advise(series, calibrate(series)).sums;
+}
 
 }  // namespace dynaplan::backtest

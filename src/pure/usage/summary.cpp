@@ -51,11 +51,7 @@ Comparison as_it_was(const Totals& totals) {
     return same;
 }
 
-std::optional<Comparison> sum_of(const Summary& a, const Summary& b,
-                                 std::optional<Comparison> Summary::*which) {
-    if (!(a.*which) && !(b.*which)) return std::nullopt;
-    Comparison sum = (a.*which).value_or(as_it_was(a.totals));
-    const Comparison other = (b.*which).value_or(as_it_was(b.totals));
+Comparison sum_of(Comparison sum, const Comparison& other) {
     sum.gpu_hours += other.gpu_hours;
     sum.saved_gpu_hours += other.saved_gpu_hours;
     if (other.cost) sum.cost = sum.cost.value_or(0.0) + *other.cost;
@@ -64,6 +60,42 @@ std::optional<Comparison> sum_of(const Summary& a, const Summary& b,
     sum.attainment =
         std::lerp(sum.attainment, other.attainment, sum.requests > 0.0 ? other.requests / sum.requests : 1.0);
     return sum;
+}
+
+std::optional<Comparison> sum_of(const Summary& a, const Summary& b,
+                                 std::optional<Comparison> Summary::*which) {
+    if (!(a.*which) && !(b.*which)) return std::nullopt;
+    return sum_of((a.*which).value_or(as_it_was(a.totals)), (b.*which).value_or(as_it_was(b.totals)));
+}
+
+// Where the planner scaled, the backtest gives only the difference from its own run with the real settings.
+// So its error cancels.
+std::vector<Comparison> comparisons_if(const std::vector<WhatIf>& what_ifs, const Series& compared,
+                                       const Series& advised, const Totals& totals) {
+    const double seconds = compared.seconds() + advised.seconds();
+    if (what_ifs.empty() || seconds <= 0.0)
+        return std::vector<Comparison>(what_ifs.size(), as_it_was(totals));
+    std::vector<backtest::Alternative> sums(what_ifs.size());
+    for (const Series* real : {&compared, &advised}) {
+        if (real->points.empty()) continue;
+        const backtest::Calibration calibration = backtest::calibrate(*real);
+        const backtest::Alternative base =
+            real == &compared ? backtest::advise(*real, calibration).sums : backtest::Alternative{};
+        Series changed = *real;
+        for (std::size_t i = 0; i < what_ifs.size(); ++i) {
+            changed.attainment = what_ifs[i].slo_attainment.value_or(100.0 * real->attainment) / 100.0;
+            changed.startup_s = what_ifs[i].startup_s.value_or(real->startup_s);
+            const backtest::Alternative other = backtest::advise(changed, calibration).sums;
+            sums[i].more_gpu_s += other.more_gpu_s - base.more_gpu_s;
+            sums[i].more_cost += other.more_cost - base.more_cost;
+            sums[i].attainment += other.attainment * real->seconds() / seconds;
+        }
+    }
+    std::vector<Comparison> all(sums.size());
+    std::ranges::transform(sums, all.begin(), [&totals](const backtest::Alternative& sum) {
+        return comparison_of(sum, totals);
+    });
+    return all;
 }
 
 // The first and the last minutes of a day can be missing.
@@ -99,6 +131,8 @@ bool Summary::is_advice_reliable() const {
 void Summary::add(const Summary& other) {
     for (const auto which : {&Summary::fixed, &Summary::hpa, &Summary::advice})
         this->*which = sum_of(*this, other, which);
+    what_ifs.resize(other.what_ifs.size());
+    for (std::size_t i = 0; i < what_ifs.size(); ++i) what_ifs[i] = sum_of(what_ifs[i], other.what_ifs[i]);
     totals.add(other.totals);
     priced_tokens += other.priced_tokens;
     compared_s += other.compared_s;
@@ -106,7 +140,7 @@ void Summary::add(const Summary& other) {
     marks.insert(other.marks.begin(), other.marks.end());
 }
 
-Summary summarize(const Hours& hours, const backtest::History& history) {
+Summary summarize(const Hours& hours, const backtest::History& history, const std::vector<WhatIf>& what_ifs) {
     Summary summary;
     for (const auto& [index, hour] : hours) {
         summary.totals.add(hour.totals);
@@ -130,6 +164,7 @@ Summary summarize(const Hours& hours, const backtest::History& history) {
         if (advice.attainment < advised.attainment) summary.marks.insert(Mark::advice_below_setting);
         if (is_too_short(summary.advised_s)) summary.marks.insert(Mark::advice_too_short);
     }
+    summary.what_ifs = comparisons_if(what_ifs, compared, advised, summary.totals);
     const double noticed_s = marked_share * summary.totals.seconds;
     if (summary.advised_s > noticed_s) summary.marks.insert(Mark::advisory);
     if (series_of(hours, history, Control::operator_order).seconds() > noticed_s)

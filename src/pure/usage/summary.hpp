@@ -8,6 +8,7 @@
 
 #include "backtest/baselines.hpp"
 #include "usage/usage.hpp"
+#include "usage/what_if.hpp"
 
 namespace dynaplan::usage {
 
@@ -48,6 +49,7 @@ struct Summary {
     std::optional<Comparison> fixed{};
     std::optional<Comparison> hpa{};
     std::optional<Comparison> advice{};
+    std::vector<Comparison> what_ifs{};  // one for each that was asked for
     std::set<Mark> marks{};
     // Empty in a sum of deployments.
     std::optional<double> setting{};
@@ -59,6 +61,6 @@ struct Summary {
 };
 
 // An hour that the history does not have is compared by its levels of need.
-[[nodiscard]] Summary summarize(const Hours&, const backtest::History& = {});
+[[nodiscard]] Summary summarize(const Hours&, const backtest::History& = {}, const std::vector<WhatIf>& = {});
 
 }  // namespace dynaplan::usage

@@ -96,6 +96,19 @@ void write_summary(wire::JsonWriter& w, const Summary& summary, double length_s)
     w.end_array();
 }
 
+void write_what_ifs(wire::JsonWriter& w, const Summary& summary, const std::vector<WhatIf>& asked) {
+    if (asked.empty()) return;
+    const bool known = summary.compared_s + summary.advised_s > 0.0;
+    w.key("what_if").begin_array();
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+        const Comparison other = known ? summary.what_ifs[i] : Comparison{};
+        asked[i].write_members(w.begin_object());
+        w.member_or_null("gpu_hours", known_if(known, other.gpu_hours)).member_or_null("cost", other.cost);
+        w.member_or_null("attainment", known_if(known, other.attainment)).end_object();
+    }
+    w.end_array();
+}
+
 void write_settings(wire::JsonWriter& w, const backtest::Baselines& baselines) {
     w.key("fixed_replicas").begin_object();
     for (const Role role : all_roles) {
@@ -122,20 +135,21 @@ Result<Period> period_of(std::string_view last, double end) {
     return Period{hour_of(std::max(0.0, end - length)), end};
 }
 
-UsageJson::UsageJson(const Period& period) : period_{period} {
-    w_.begin_object().member("from", hour_text(period.first_hour));
-    w_.member("to", wire::utc_text(std::llround(period.end))).member("baseline", baseline_text);
+UsageJson::UsageJson(Period period) : period_{std::move(period)} {
+    w_.begin_object().member("from", hour_text(period_.first_hour));
+    w_.member("to", wire::utc_text(std::llround(period_.end))).member("baseline", baseline_text);
     w_.key("deployments").begin_array();
 }
 
 double UsageJson::length_s() const { return period_.end - static_cast<double>(period_.first_hour) * hour_s; }
 
 void UsageJson::add(const std::string& deployment, const Excerpt& excerpt) {
-    const Summary summary = summarize(excerpt.hours, excerpt.history);
+    const Summary summary = summarize(excerpt.hours, excerpt.history, period_.what_ifs);
     total_.add(summary);
     deployments_ += 1.0;
     w_.begin_object().member("name", deployment);
     write_summary(w_, summary, length_s());
+    write_what_ifs(w_, summary, period_.what_ifs);
     write_settings(w_, summary.baselines.value_or(backtest::Baselines{}));
     w_.key("notes").begin_array();
     for (const Mark mark : summary.marks) w_.value(note_of(mark, summary));
@@ -175,6 +189,7 @@ void UsageJson::write_hours(const Hours& hours) {
 std::string UsageJson::finish() {
     w_.end_array().key("total").begin_object();
     write_summary(w_, total_, deployments_ * length_s());
+    write_what_ifs(w_, total_, period_.what_ifs);
     w_.end_object().end_object();
     return std::move(text_);
 }

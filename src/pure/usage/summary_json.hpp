@@ -15,6 +15,7 @@ struct Period {
     std::int64_t first_hour = 0;
     double end = 0.0;
     bool hourly = false;  // the answer lists each hour
+    std::vector<WhatIf> what_ifs{};
 };
 // `last` is a duration such as 7d. The period begins with the hour into which that time falls.
 [[nodiscard]] Result<Period> period_of(std::string_view last, double end);
@@ -27,7 +28,7 @@ struct Excerpt {
 
 class UsageJson {
 public:
-    explicit UsageJson(const Period&);
+    explicit UsageJson(Period);
     UsageJson(const UsageJson&) = delete;
     UsageJson& operator=(const UsageJson&) = delete;
 

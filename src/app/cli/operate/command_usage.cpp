@@ -9,6 +9,7 @@
 #include "app/cli/commands.hpp"
 #include "app/cli/operate/planner_client.hpp"
 #include "app/cli/operate/text_table.hpp"
+#include "app/cli/operate/what_if_flags.hpp"
 #include "app/usage/stored_usage.hpp"
 #include "wire/step/figures.hpp"
 
@@ -22,6 +23,7 @@ struct UsageOptions {
     ModelOptions target;
     std::optional<std::string> journal;
     std::string last = "7d";
+    WhatIfFlags what_ifs;
     bool hourly = false;
     bool json = false;
     bool csv = false;
@@ -69,6 +71,10 @@ TextRow usage_row(const std::string& name, const ordered_json& row, bool with_ad
                   saving_text(row)};
     if (with_advice)
         cells.push_back(fleet_text(row, "advised_") + (row.value("advice_reliable", true) ? "" : " *"));
+    for (ordered_json entry : row.value("what_if", ordered_json::array())) {
+        for (const char* key : {"hours", "priced_hours"}) entry[key] = row.value(key, 0.0);
+        cells.push_back(fleet_text(entry, ""));
+    }
     return cells;
 }
 
@@ -82,31 +88,13 @@ std::string gaps_text(const ordered_json& row) {
     return gaps.size() > most_shown ? text + ", and more" : text;
 }
 
-// Each text once, with the models that have it.
-class Notes {
-public:
-    void add(const std::string& text, const std::string& model) {
-        const auto same = std::ranges::find(notes_, text, &Note::first);
-        if (same != notes_.end()) same->second += ", " + model;
-        if (same == notes_.end() && !text.empty()) notes_.emplace_back(text, model);
-    }
-    [[nodiscard]] std::string lines() const {
-        std::string out;
-        for (const auto& [text, models] : notes_)
-            out.append(terminal_text(models)).append(": ").append(terminal_text(text)).append(".\n");
-        return out;
-    }
-
-private:
-    using Note = std::pair<std::string, std::string>;
-    std::vector<Note> notes_;
-};
-
 std::string usage_text(const ordered_json& usage) {
     const bool with_advice = number_at(usage.at("total"), "advised_gpu_hours").has_value();
     std::vector<TextRow> rows{{"MODEL", "HOURS", "GPU-HOURS", "COST", "PER 1M TOKENS", "REQUESTS",
                                "ATTAINMENT", "FIXED FLEET", "TUNED HPA", "SAVING"}};
     if (with_advice) rows.front().emplace_back("WITH DYNAPLAN");
+    for (const ordered_json& entry : usage.at("total").value("what_if", ordered_json::array()))
+        rows.front().push_back(what_if_heading(entry));
     Notes notes;
     Notes gaps;
     for (const ordered_json& row : usage.at("deployments")) {
@@ -151,14 +139,29 @@ std::string usage_csv(const ordered_json& usage, bool hourly) {
     return head + '\n' + lines;
 }
 
+PlannerAnswer ask_for_usage(const UsageOptions& options) {
+    std::string asked;
+    for (const double percent : options.what_ifs.slo_attainments)
+        asked += "&if_slo_attainment=" + std::to_string(percent);
+    for (const double seconds : options.what_ifs.startups_s)
+        asked += "&if_startup_time_s=" + std::to_string(seconds);
+    PlannerAnswer answer = call_planner(
+        options.target, "GET", "/v1/usage?last=" + options.last + (options.hourly ? "&hourly" : "") + asked);
+    if (answer && !asked.empty() && !answer->at("total").contains("what_if"))
+        return tl::unexpected{CommandFailure{
+            exit_code::failed, "this planner is too old for --if-slo-attainment and --if-startup-time"}};
+    return answer;
+}
+
 PlannerAnswer read_usage(const UsageOptions& options) {
     auto period =
         usage::period_of(options.last, Seconds{std::chrono::system_clock::now().time_since_epoch()}.count());
     if (!period) return tl::unexpected{CommandFailure{exit_code::usage, "--last: " + period.error().message}};
     period->hourly = options.hourly;
-    if (!options.journal)
-        return call_planner(options.target, "GET",
-                            "/v1/usage?last=" + options.last + (options.hourly ? "&hourly" : ""));
+    const auto what_ifs = options.what_ifs.read();
+    if (!what_ifs) return tl::unexpected{CommandFailure{exit_code::usage, what_ifs.error().message}};
+    period->what_ifs = *what_ifs;
+    if (!options.journal) return ask_for_usage(options);
     const Result<std::string> text = stored_usage(*options.journal, options.target.name(), *period);
     if (!text) return tl::unexpected{CommandFailure{exit_code::failed, text.error().message}};
     return ordered_json::parse(*text);
@@ -194,7 +197,9 @@ void add_usage_command(CLI::App& app, int& exit_code) {
         ->type_name("DIR")
         ->excludes("--url", "--config", "--token-file");
     command->add_flag("--json", options->json, "Print the answer of /v1/usage");
-    command->add_flag("--csv", options->csv, "Print CSV")->excludes("--json");
+    options->what_ifs.add_to(*command);
+    command->add_flag("--csv", options->csv, "Print CSV")
+        ->excludes("--json", "--if-slo-attainment", "--if-startup-time");
     command->add_flag("--hourly", options->hourly, "With --csv or --json, list each hour");
     command->footer(
         "HOURS is the time with data. Costs need the setting price; (part): only some hours had one.\n"
@@ -203,6 +208,7 @@ void add_usage_command(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  dynaplan usage --last 7d\n"
         "  dynaplan usage chat --last 30d --hourly --csv\n"
+        "  dynaplan usage --if-slo-attainment 95 --if-startup-time 10\n"
         "  dynaplan usage --journal journal");
     command->callback([options, &exit_code] { exit_code = run_usage(*options); });
 }

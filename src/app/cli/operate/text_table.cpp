@@ -44,4 +44,10 @@ std::string share_text(std::optional<double> share) {
     return share ? wire::percent(std::floor(per_mille * *share + rounding) / per_mille) : "-";
 }
 
+std::string what_if_heading(const nlohmann::ordered_json& entry) {
+    return entry.contains("slo_attainment")
+               ? "IF SET TO " + entry.at("slo_attainment").dump() + "%"
+               : "IF STARTED IN " + figure_text(number_at(entry, "startup_time_s")) + " S";
+}
+
 }  // namespace dynaplan::app

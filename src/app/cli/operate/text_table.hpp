@@ -1,8 +1,10 @@
 // Tables for a terminal, from the JSON of a planner. Internal to .cpp files.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -20,5 +22,28 @@ using TextRow = std::vector<std::string>;
 [[nodiscard]] std::string figure_text(std::optional<double>);
 // Rounded down, so that only a full share reads 100%.
 [[nodiscard]] std::string share_text(std::optional<double>);
+
+// The heading for an entry of the list `what_if`.
+[[nodiscard]] std::string what_if_heading(const nlohmann::ordered_json& entry);
+
+// Each text once, with the models that have it.
+class Notes {
+public:
+    void add(const std::string& text, const std::string& model) {
+        const auto same = std::ranges::find(notes_, text, &Note::first);
+        if (same != notes_.end()) same->second += ", " + model;
+        if (same == notes_.end() && !text.empty()) notes_.emplace_back(text, model);
+    }
+    [[nodiscard]] std::string lines() const {
+        std::string out;
+        for (const auto& [text, models] : notes_)
+            out.append(terminal_text(models)).append(": ").append(terminal_text(text)).append(".\n");
+        return out;
+    }
+
+private:
+    using Note = std::pair<std::string, std::string>;
+    std::vector<Note> notes_;
+};
 
 }  // namespace dynaplan::app

@@ -1,0 +1,27 @@
+// Reads every model of a Prometheus server, and estimates what it would have cost with Dynaplan.
+#pragma once
+
+#include <vector>
+
+#include "traffic/models/history_engines.hpp"
+#include "usage/estimate.hpp"
+
+namespace dynaplan::app {
+
+struct EstimateRequest {
+    traffic::RangeServer server{};
+    traffic::HistoryQuery query{};
+    traffic::EngineTargets targets{};
+    usage::EstimateSettings settings{};
+};
+
+struct ModelEstimates {
+    std::vector<usage::Estimate> models;
+    std::vector<std::string> warnings;  // of the server
+};
+
+// A model whose metrics cannot be read has that doubt, and the reason as a warning. Blocks, and shows its
+// progress.
+[[nodiscard]] Result<ModelEstimates> estimate_models(const EstimateRequest&);
+
+}  // namespace dynaplan::app

@@ -1,0 +1,115 @@
+#include <algorithm>
+#include <cmath>
+
+#include "usage/estimate_json.hpp"
+#include "wire/base/date_time.hpp"
+#include "wire/step/figures.hpp"
+
+namespace dynaplan::usage {
+
+namespace {
+
+constexpr double plot_width = 1000.0;
+constexpr double plot_height = 200.0;
+
+constexpr std::string_view page_head = R"(<!DOCTYPE html>
+<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+<title>Dynaplan estimate</title>
+<style>
+body { font: 15px system-ui, sans-serif; color: #222; background: #fff; max-width: 1100px; margin: 2em auto; padding: 0 1em }
+pre { overflow-x: auto }
+h2 { font-size: 1.1em; margin: 1.5em 0 0.3em; overflow-wrap: anywhere }
+text { font-size: 12px; fill: #555 }
+path { fill: none; stroke: currentColor; stroke-width: 1.5 }
+.grid { color: #ddd; stroke-width: 1 }
+.load { color: #888; stroke-width: 1 }
+.replicas { color: #c85200 }
+.advised { color: #1170aa }
+</style>
+<h1>Dynaplan estimate</h1>
+)";
+
+std::string html_text(std::string_view text) {
+    std::string out;
+    for (const char c : text) {
+        if (c == '&' || c == '<' || c == '>' || c == '"') {
+            out.append("&#").append(std::to_string(static_cast<int>(c))).append(";");
+        } else {
+            out += c;
+        }
+    }
+    return out;
+}
+
+std::string coordinate(double value) { return wire::brief(value, 4.0); }
+
+// Steps, with a break at each gap.
+std::string line_of(const Estimate& e, double ChartPoint::*member, const char* name, double top) {
+    const double width = plot_width / static_cast<double>(e.chart.size());
+    std::string path;
+    bool drawing = false;
+    double x = 0.0;
+    for (const std::optional<ChartPoint>& point : e.chart) {
+        if (point) {
+            path.append(drawing ? "V" : "M" + coordinate(x) + " ")
+                .append(coordinate(plot_height * (1.0 - (*point).*member / top)));
+            path.append("H").append(coordinate(x + width));
+        }
+        drawing = point.has_value();
+        x += width;
+    }
+    return std::string{"<path class=\""} + name + "\" d=\"" + path + "\"/>\n";
+}
+
+std::string text_at(double x, double y, const char* anchor, const std::string& text) {
+    return "<text x=\"" + coordinate(x) + "\" y=\"" + coordinate(y) + "\" text-anchor=\"" + anchor + "\">" +
+           text + "</text>\n";
+}
+
+std::string chart_of(const Estimate& e) {
+    constexpr int grid_lines = 4;
+    constexpr double label_gap = 6.0;
+    constexpr double label_height = 18.0;
+    double highest = 1.0;
+    for (const std::optional<ChartPoint>& p : e.chart) {
+        if (p) highest = std::max({highest, p->load, p->replicas, p->advised});
+    }
+    const double top = grid_lines * std::ceil(highest / grid_lines);
+    std::string svg =
+        R"(<svg viewBox="-50 -10 1060 240" role="img" aria-label="Load and replicas over time">)";
+    for (int i = 0; i <= grid_lines; ++i) {
+        const double y = plot_height * (grid_lines - i) / grid_lines;
+        svg.append(R"(<path class="grid" d="M0 )")
+            .append(coordinate(y))
+            .append("H")
+            .append(coordinate(plot_width))
+            .append("\"/>");
+        svg += text_at(-label_gap, y + label_gap / 2.0, "end", wire::brief(top * i / grid_lines));
+    }
+    const std::int64_t length_s = e.chart_step_s * std::ssize(e.chart);
+    svg += text_at(0.0, plot_height + label_height, "start", wire::utc_text(e.chart_start));
+    svg += text_at(plot_width / 2.0, plot_height + label_height, "middle",
+                   wire::utc_text(e.chart_start + length_s / 2));
+    svg += text_at(plot_width, plot_height + label_height, "end", wire::utc_text(e.chart_start + length_s));
+    return svg + line_of(e, &ChartPoint::load, "load", top) +
+           line_of(e, &ChartPoint::replicas, "replicas", top) +
+           line_of(e, &ChartPoint::advised, "advised", top) + "</svg>\n";
+}
+
+}  // namespace
+
+std::string estimate_page(std::span<const Estimate> all, const std::string& table) {
+    std::string page = std::string{page_head} + "<pre>" + html_text(table) + "</pre>\n";
+    page +=
+        R"(<p>Each chart shows the <b class="load">load</b> in replicas, the <b class="replicas">replicas that ran</b>, and
+the <b class="advised">replicas with Dynaplan</b>. A point is the highest value of its time.</p>
+)";
+    for (const Estimate& e : all) {
+        if (!e.chart.empty())
+            page.append("<h2>").append(html_text(label_of(e, all))).append("</h2>\n").append(chart_of(e));
+    }
+    return page + "</html>\n";
+}
+
+}  // namespace dynaplan::usage
