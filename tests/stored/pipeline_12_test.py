@@ -27,13 +27,13 @@ class Revision12(stored_test.WithCopy):
                 if "written by policy pipeline" not in " ".join(result["warnings"]):
                     self.assertEqual(result["summary"]["effects_verified"], effects)
 
-    def test_the_load_of_each_role_survives(self):
-        """The last segment has no FPMs, so the loads come from its checkpoint."""
+    def test_the_forecast_error_of_each_role_survives(self):
+        """The last segment has no FPMs, so the errors come from its checkpoint."""
         last = self.unpack(f"{self.folder}/burst-disagg")[-1]
-        stages = Continued(DYNAPLAN, last, {"prefill": [1, 2, 12, 15], "decode": [3, 4, 16, 19, 20]}).run(5, rps=15)
+        stages = Continued(DYNAPLAN, last, {"prefill": [1, 2, 12, 15], "decode": [3, 4, 16, 19, 20]}).run(20, rps=15)
         for role in ("prefill", "decode"):
-            self.assertGreater(stages[role]["demand"]["load"], 1)
-            self.assertGreater(stages[role]["demand"]["forecast_error"], 0.025)
+            self.assertAlmostEqual(stages[role]["demand"]["load"], 1.05, delta=0.1)
+            self.assertAlmostEqual(stages[role]["demand"]["forecast_error"], 0.09, delta=0.005)
 
 
 class WithLaterGain(Revision12):
