@@ -43,7 +43,9 @@ public:
         tuner_.add({.end = s.now + moment.seconds,
                     .seconds = moment.seconds,
                     .load = last_load_,
-                    .forecasts = forecasts},
+                    .forecasts = forecasts,
+                    .ready = s.ready,
+                    .missed = s.missed},
                    conditions_);
         last_load_ = load_factor_ * moment.load;
 

@@ -92,7 +92,8 @@ struct Situation {
     const Moment& moment;
     double now = 0.0;
     double replicas = 0.0;
-    double missed = 0.0;  // share of the last moment's work
+    double ready = 0.0;   // in the last moment, like the next
+    double missed = 0.0;  // share of the work
 };
 
 // `rule` returns the replicas for a Situation. The fleet keeps the course's limits.
@@ -104,6 +105,7 @@ ShadowRun run_shadow(const Course& course, Rule rule) {
     ShadowQueue queue;
     double now = 0.0;
     double replicas = 0.0;
+    double ready = 0.0;
     double missed = 0.0;
     for (const Moment& moment : course.moments) {
         now += moment.gap_s;
@@ -112,9 +114,8 @@ ShadowRun run_shadow(const Course& course, Rule rule) {
             queue = {};
         }
         replicas = std::max(moment.minimum,
-                            std::min(rule(Situation{moment, now, replicas, missed}), moment.maximum));
-        const double ready =
-            started.add(replicas, now + moment.seconds, now + moment.seconds / 2.0 - course.startup_s);
+                            std::min(rule(Situation{moment, now, replicas, ready, missed}), moment.maximum));
+        ready = started.add(replicas, now + moment.seconds, now + moment.seconds / 2.0 - course.startup_s);
         missed = queue.serve(moment.demand, ready, moment.seconds);
         run.replicas.push_back(replicas);
         run.replica_s += replicas * moment.seconds;
