@@ -63,6 +63,17 @@ TEST_CASE("memory: the margin of a new planner builds up while it measures the n
     CHECK(share_after(120.0) == doctest::Approx(1.0));
 }
 
+TEST_CASE("memory: target_utilization and scale_down_window_s fix their part of the tuning") {
+    Fleet fleet{Sample{13, 40}};
+    fleet.feed(ConfigChanged{{{"target_utilization", 80.0}, {"scale_down_window_s", 45.0}}});
+    fleet.serve(20.0, 3600.0);
+    const Stages& stages = fleet.ticks.back().stages;
+    CHECK(stages.capacity.gain.value() == doctest::Approx(1.5).epsilon(0.01));
+    CHECK(stages.tuning.value().margin ==
+          doctest::Approx(1.5 * stages.demand.forecast_error.value()).epsilon(0.002));
+    CHECK(stages.tuning.value().window == Seconds{45.0});
+}
+
 TEST_CASE("memory: health checks do not keep a role from zero, and real work does") {
     for (const double tokens : {1.0, 100.0}) {
         const Sample s{12, 2};

@@ -193,6 +193,27 @@ TEST_CASE_FIXTURE(SteadyRole, "baselines: their hold hides neither a change nor 
         CHECK(line.find("Held") == std::string::npos);
 }
 
+TEST_CASE_FIXTURE(SteadyRole,
+                  "tuning: the explanation states it, and what a setting out of reach would take") {
+    stages.capacity.gain = 2.0;
+    Tuning& tuning = stages.tuning.emplace(
+        Tuning{ForecastKind::period, 0.08, Seconds{600.0}, Replicas{3}, Seconds{252'000.0}, 0.992, 5.7});
+    CHECK(
+        text() ==
+        Contains("Tuning: the highest load of 10 minutes with its period, plus 8%, and at least 3 replicas. "
+                 "Over about 70 hours, that would have attained 99.2% on 5.7 replicas. Capacity"));
+    CHECK_FALSE(text() == Contains("gain"));
+    tuning.attainment = 0.9899;
+    tuning.reaches_setting = false;
+    CHECK(text() ==
+          Contains("98.9% on 5.7 replicas. No other tuning would have reached slo_attainment either."));
+    tuning.replicas_to_reach = 9.1;
+    CHECK(text() == Contains("Reaching slo_attainment would have taken 9.1 replicas."));
+    const Tuning read = stages_read_from(json()).tuning.value();
+    CHECK(read.forecast == ForecastKind::period);
+    CHECK(read.replicas_to_reach == 9.1);
+}
+
 TEST_CASE_FIXTURE(SteadyRole, "trials: JSON has the members that are set, and they are read back") {
     for (const char* key : {"margin_parts", "burst_floor", "gain", "learned_limit", "trial", "baselines"})
         CHECK(json().find(key) == std::string::npos);
