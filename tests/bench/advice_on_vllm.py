@@ -14,6 +14,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools"))
 
+from base_rig.figures import PLAIN  # noqa: E402
 from base_rig.fleet import FIRST_PORT  # noqa: E402
 from base_rig.installation import Unavailable, install  # noqa: E402
 from base_rig.isolation import map_isolated  # noqa: E402
@@ -33,7 +34,7 @@ def send_wave(deployment: Deployment) -> tuple[float, float]:
     replicas, start = [], time.monotonic()
     for step in range(STEPS):
         rate = LOW_RATE + (HIGH_RATE - LOW_RATE) * math.sin(math.pi * (step + 0.5) / STEPS) ** 2
-        deployment.load.run(rate, STEP_S)
+        deployment.load.run(rate, STEP_S, PLAIN)
         replicas.append(deployment.wanted())
     deployment.load.finish()
     return statistics.fmean(replicas), deployment.load.sent(start).attainment
@@ -44,7 +45,7 @@ def row(name: str, replicas: float, attainment: float | None) -> str:
 
 
 def scaled(deployment: Deployment) -> list[str]:
-    deployment.start_fleet(2)
+    deployment.start_fleet(1)  # like the advice, which begins with what the first load needs
     deployment.start_dynaplan()
     return [row("Scaled by Dynaplan, measured by the client", *send_wave(deployment))]
 
@@ -69,8 +70,8 @@ def advised(deployment: Deployment) -> list[str]:
     done = deployment.processes.run([deployment.program, "estimate", f"http://127.0.0.1:{PROMETHEUS_PORT}", "--json", "--row-seconds", 20,
                                      "--period", f"{start}/{start + STEP_S * STEPS}", "--ttft", TTFT_MS, "--itl", ITL_MS,
                                      "--startup-time", STARTUP_S])
-    (deployment.folder / "estimate.json").write_text(done.stdout + done.stderr)
-    model = json.loads(done.stdout)["models"][0]
+    (deployment.folder / "estimate.json").write_text(done.stdout)
+    model = json.loads(done.stdout.splitlines()[-1])["models"][0]
     return [*rows, row("Fixed, as `estimate` reads it", model["gpu_hours"] / model["hours"], model["attainment"]),
             row(f"`estimate`, with {model['confidence']} confidence", (model["advised_gpu_hours"] or math.nan) / model["hours"],
                 model["advised_attainment"])]

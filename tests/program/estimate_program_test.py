@@ -57,7 +57,7 @@ class RealPrometheus(Estimate):
         backfill = Backfill(1_790_000_400)
         backfill.fleet("sample", 7 * 1440)
         for model in sample_models():
-            add_model(backfill, model, 300)
+            add_model(backfill, model, 120)
         backfill.fleet("odd", 2 * 1440)
         for model in odd_models():
             add_model(backfill, model, 240)

@@ -18,13 +18,13 @@ constexpr std::string_view page_head = R"(<!DOCTYPE html>
 <title>Dynaplan estimate</title>
 <style>
 body { font: 15px system-ui, sans-serif; color: #222; background: #fff; max-width: 1100px; margin: 2em auto; padding: 0 1em }
-pre { overflow-x: auto }
+pre { overflow-x: auto; font-size: 13px }
 h2 { font-size: 1.1em; margin: 1.5em 0 0.3em; overflow-wrap: anywhere }
 text { font-size: 12px; fill: #555 }
 path { fill: none; stroke: currentColor; stroke-width: 1.5 }
 .grid { color: #ddd; stroke-width: 1 }
 .load { color: #888; stroke-width: 1 }
-.replicas { color: #c85200 }
+.replicas { color: #c85200; stroke-width: 3.5 }
 .advised { color: #1170aa }
 </style>
 <h1>Dynaplan estimate</h1>

@@ -13,7 +13,7 @@
 #include "app/input/files.hpp"
 #include "app/input/model_estimates.hpp"
 #include "app/input/prometheus_history.hpp"
-#include "net/http/url.hpp"
+#include "core/plural.hpp"
 #include "usage/estimate_json.hpp"
 
 namespace dynaplan::app {
@@ -112,9 +112,9 @@ std::string estimate_text(const ordered_json& all, const EstimateOptions& option
     if (rows.size() > 2) rows.push_back(estimate_row("total", all.at("total")));
     std::string text = table_text(rows);
     text += fmt::format(
-        "Each fleet shows its GPU-hours and its requests within the targets. Dynaplan aims at {}%, with at "
-        "least {} of each model's replicas.\n",
-        options.settings.slo_attainment, options.min_replicas);
+        "Each fleet shows its GPU-hours and its requests within the targets. Dynaplan aims at {}%, and keeps "
+        "at least {}.\n",
+        options.settings.slo_attainment, pluralized(options.min_replicas, "replica"));
     if (!options.ttft_ms || !options.itl_ms)
         text += "Without --ttft and --itl, the targets are the latencies that each model delivers today.\n";
     return text + notes.lines() + "Period: " + all.value("from", "") + " to " + all.value("to", "") + ".\n";
