@@ -23,7 +23,7 @@ std::string rate_of_role(const HistoryMetrics& m, const std::string& series, con
                          std::int64_t seconds, Role role) {
     HistoryMetrics narrowed = m;
     narrowed.matchers += matcher;
-    const std::string rate = "rate(" + narrowed.window(series, seconds) + ")";
+    std::string rate = "rate(" + narrowed.window(series, seconds) + ")";
     if (!m.has_unlabelled_prefill) return rate;
     return rate + " and on(instance)(" +
            m.counted_once("last_over_time", m.counters.requests, seconds, role) + ")";
