@@ -82,7 +82,9 @@ private:
             for (const PoolResult& pool : why->stages->pools) said_of_pool[pool.name] = pool;
             said[role].demand = why->stages->demand;
             said[role].capacity = why->stages->capacity;
+#if __has_include("core/tuning.hpp")
             said[role].tuning = why->stages->tuning;
+#endif
             if (why->stages->safety) said[role].safety = why->stages->safety;
             said[role].trial = why->stages->trial;
             said[role].baselines = why->stages->baselines;
@@ -123,10 +125,12 @@ std::string symptoms_of(const Step& step, double now_s) {
             text << "  " << to_string(role) << ' ' << s.demand.load.value_or(0.0) << " to "
                  << *s.demand.forecast << ' ' << to_string(s.demand.basis) << ' '
                  << to_string(s.capacity.bottleneck);
+#if __has_include("core/tuning.hpp")
         if (const auto& t = s.tuning)
             text << " tuning " << to_string(t->forecast) << " +" << t->margin << ' '
                  << std::llround(t->window.count()) << " s min " << t->minimum.count() << " attains "
                  << t->attainment;
+#endif
         if (s.capacity.learned_limit) text << " limit " << *s.capacity.learned_limit;
         if (s.safety) text << " safety " << to_string(s.safety->limit);
         if (s.trial)

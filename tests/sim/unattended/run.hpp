@@ -25,7 +25,10 @@ struct RoleStep {
     double loss_margin = 0.0;
     DemandResult demand;
     CapacityResult capacity;
+// tools/score also builds this against commits that have no tuning.
+#if __has_include("core/tuning.hpp")
     std::optional<Tuning> tuning;
+#endif
     std::optional<SafetyResult> safety;  // from any tick of the step
 };
 
