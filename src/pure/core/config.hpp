@@ -80,7 +80,8 @@ struct PlannerConfig {
 
     Seconds traffic_wait{2.0};  // how long an open throughput tick waits for its traffic
     bool advisory = false;
-    PerRole<bool> paused;  // left alone, whatever happens
+    bool measure_only = false;  // no targets are chosen yet; implies `advisory`
+    PerRole<bool> paused;       // left alone, whatever happens
 
     // Where no model card tells. num_gpu comes from *_engine_num_gpu.
     PerRole<Capabilities> capabilities;

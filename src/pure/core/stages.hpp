@@ -91,6 +91,10 @@ struct DemandResult {
     std::optional<double> isl{};          // mean tokens of a request, as far as this role's engines show them
     std::optional<double> osl{};
     std::optional<double> forecast_error{};  // the mean of some hours, as a share of the forecast
+    // While too many prompts miss the TTFT target even on an idle engine: their share, and the computed
+    // tokens from which a prompt does.
+    std::optional<double> long_prompt_share{};
+    std::optional<double> long_prompt_tokens{};
 };
 
 // A batch limit that was given for the engines, and the one that they show.

@@ -18,6 +18,7 @@
 namespace dynaplan::plan {
 
 class DemandForecast;
+struct TargetSurvey;
 
 // The pass-time model of a role.
 struct ModelSummary {
@@ -93,6 +94,8 @@ public:
     // The predicted time of a pass on one engine, or on a typical engine of the role.
     [[nodiscard]] virtual std::optional<Seconds> predict(Role, std::optional<EngineIndex>,
                                                          const ScheduledRequests&) const = 0;
+    // Fills in what the policy knows for a choice of latency targets.
+    virtual void survey_targets(TargetSurvey&) const {}
 
     virtual void save(PolicySection, StateWriter&) = 0;
     // Reads a section that the same policy wrote under the same settings.
