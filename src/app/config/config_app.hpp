@@ -315,6 +315,7 @@ struct PoolPlace {
     std::vector<ScrapeEntry> targets{};
     Capabilities capabilities{};  // of its engines; what is not given is as for its role
     bool prepaid = false;
+    std::optional<std::string> gpu_type{};
     bool operator==(const PoolPlace&) const = default;
 };
 
@@ -335,6 +336,8 @@ struct AppConfig {
     std::vector<schedule::Entry> schedules;
     DeploymentConfig deployment;
     PriceConfig price;
+    std::optional<std::string> gpu_type;          // empty: as the pods say
+    std::optional<std::string> prefill_gpu_type;  // overrides it for that role
     MetricsConfig metrics;
     WarmupConfig warmup;
     TrafficConfig traffic;

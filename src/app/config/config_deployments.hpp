@@ -27,6 +27,7 @@ struct SplitDocument {
     Document common;
     std::vector<DeploymentEntry> entries;  // empty: `deployments` is not there
     std::int64_t least_gpus = -1;          // min_gpu_budget; taken only where there are entries
+    budget::Quotas quotas;
 };
 [[nodiscard]] SplitDocument split_document(Document, std::vector<PlacedProblem>&);
 

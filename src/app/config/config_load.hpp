@@ -12,6 +12,7 @@
 
 #include "app/config/config_app.hpp"
 #include "app/config/config_table.hpp"
+#include "budget/quotas.hpp"
 
 namespace dynaplan::app {
 
@@ -50,6 +51,7 @@ struct DeploymentShare {
     std::int64_t most_gpus = -1;  // of all together
     std::int64_t least_gpus = -1;
     std::optional<std::string> journal_dir;  // in which each has a folder
+    budget::Quotas quotas{};
 };
 
 struct Origin {

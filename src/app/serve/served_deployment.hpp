@@ -72,6 +72,8 @@ public:
     void set_candidate(bool candidate);
     // After each call that fed the core. Empty: nobody asks.
     std::function<void()> on_change;
+    // What its shared budgets have to say. May be empty.
+    std::function<std::vector<std::string>()> budget_warnings;
 
     // Sets what may change while running and differs from ours now; what cannot be is told in the log.
     Result<void> reload(LoadedConfig);
@@ -117,6 +119,7 @@ public:
     [[nodiscard]] const AppConfig& config() const { return config_; }
     [[nodiscard]] const GraphFacts& facts() const { return facts_; }
     [[nodiscard]] runtime::Service& service() { return *service_; }
+    [[nodiscard]] LiveKubernetes* kubernetes() { return kubernetes_.get(); }  // may be null
     [[nodiscard]] runtime::Api& api() { return *api_; }
     // Valid until the loop's next task.
     [[nodiscard]] MetricSources metric_sources();

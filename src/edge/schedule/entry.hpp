@@ -25,8 +25,12 @@ struct Entry {
     std::optional<std::int64_t> prefill_min_endpoint{};
     std::optional<std::int64_t> decode_min_endpoint{};
     std::optional<double> requests_per_second{};
+    std::optional<std::int64_t> max_endpoint{};
+    std::optional<std::int64_t> prefill_max_endpoint{};
+    std::optional<std::int64_t> decode_max_endpoint{};
 
     [[nodiscard]] std::optional<Replicas> minimum(Role) const;
+    [[nodiscard]] std::optional<Replicas> maximum(Role) const;
 };
 
 [[nodiscard]] std::span<const FieldOf<Entry>> entry_fields();

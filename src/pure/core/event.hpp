@@ -136,10 +136,13 @@ struct ScheduleRange {
     PerRole<std::optional<Replicas>> minimum{};
     std::optional<double> rps{};  // expected requests per second
     bool one_off = false;         // added at run time, so that only the planner's state holds it
+    PerRole<std::optional<Replicas>> maximum{};
     bool operator==(const ScheduleRange&) const = default;
     template <class Archive>
     void archive(Archive& a) {
         a(name, begin, end, minimum, rps, one_off);
+        // Replay compares the classic policy's checkpoints with those of releases without this field.
+        if (Archive::reading || maximum.prefill || maximum.decode) a.added(maximum);
     }
 };
 // Replaces all ranges.
@@ -154,10 +157,22 @@ struct ScheduleSet {
     }
 };
 
+// The replicas that shared budgets allow each role or pool. They outrank minimums, and replace all earlier
+// limits.
+struct ReplicaLimits {
+    PerRole<std::optional<Replicas>> role{};  // without pools
+    PoolCounts pools{};
+    bool operator==(const ReplicaLimits&) const = default;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(role, pools);
+    }
+};
+
 using EventBody = std::variant<EngineJoined, EngineLeft, FpmArrived, InventoryRead, TrafficObserved, TickDue,
                                DecisionOutcome, DecisionPublished, DecisionRefused, DecisionRestored,
                                ConfigChanged, BusChanged, LeaderChanged, SeriesStudied, DiscoveryChanged,
-                               ForecastWarmed, LatencyObserved, UnservedObserved, ScheduleSet>;
+                               ForecastWarmed, LatencyObserved, UnservedObserved, ScheduleSet, ReplicaLimits>;
 struct Event {
     TimePoint at{};
     EventBody body;

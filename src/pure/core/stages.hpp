@@ -176,7 +176,8 @@ struct Stages {
     std::optional<EngineKey> slow_engine;      // needs much longer than the others for the same pass
     std::optional<TimePoint> scale_down_at{};  // if the role waits for it, and the load stays as it is
     std::optional<ScheduleResult> schedule{};
-    std::optional<EngineBreach> breach{};  // of one engine, while every engine has one
+    std::optional<ScheduleResult> schedule_maximum{};  // the range with the lowest maximum
+    std::optional<EngineBreach> breach{};              // of one engine, while every engine has one
     std::optional<TrialResult> trial{};
     std::vector<BaselineResult> baselines{};
     // With pools, the stages up to `hold` count replicas of the reference pool, and `limit` is the sum of

@@ -99,6 +99,7 @@ struct Restraint {
     Replicas disrupted{};
     Replicas min_replicas{};
     Replicas min_available{};
+    std::optional<Replicas> scheduled_maximum{};  // between the configured minimum and maximum
 };
 
 // What the planner knows of one pool's replicas at a tick.
@@ -118,6 +119,7 @@ struct PoolFacts {
     std::optional<Seconds> startup;  // measured
     std::optional<Gpus> gpus;        // per replica
     std::optional<std::int64_t> watts;
+    std::optional<Replicas> granted{};  // as in ReplicaLimits
 };
 
 struct TickInput {
@@ -147,6 +149,13 @@ struct Needs {
     Replicas replacements{};           // the part of both that stands in for unavailable replicas
 };
 
+// The replicas that a pool would get if its own limit did not bind, and the parts of them as in Needs.
+struct PoolNeeds {
+    Replicas wanted{};
+    Replicas present{};
+    Replicas forecast{};
+};
+
 struct TickResult : TickFindings {
     std::optional<ScalingTarget> scale_to;
     PoolCounts pools;                        // of scale_to
@@ -155,7 +164,8 @@ struct TickResult : TickFindings {
     PerRole<std::optional<Replicas>> asked;  // what each role would get if nothing restrained it
     // What each would get if GPUs were unlimited, everything else as it is.
     PerRole<std::optional<Replicas>> without_budget;
-    PerRole<Needs> needs;  // in the same unit
+    PerRole<Needs> needs;               // in the same unit
+    std::vector<PoolNeeds> pool_needs;  // in the order of the configuration
     // What the forecast needs, with a margin; empty without a throughput pass that decided.
     PerRole<std::optional<Replicas>> needed_with_margin;
     PerRole<std::optional<Room>> room;  // empty: the load pass did not run, or knows nothing

@@ -78,6 +78,11 @@ public:
     // in GPUs.
     [[nodiscard]] const PerRole<std::optional<Replicas>>& without_budget() const { return without_budget_; }
     [[nodiscard]] const PerRole<Needs>& needs() const { return needs_; }
+    // By pool; empty before the first tick.
+    [[nodiscard]] const std::vector<PoolNeeds>& pool_needs() const { return pool_needs_; }
+    [[nodiscard]] const ReplicaLimits& limits() const { return limits_; }
+    // The configured maximum, or the lower one of a schedule that is in progress.
+    [[nodiscard]] std::optional<Replicas> maximum(Role) const;
     // Measured from a published decision to the replica that is ready; empty while none was seen.
     [[nodiscard]] std::optional<Seconds> startup(Role role) const { return guard_.startup(role); }
     [[nodiscard]] std::optional<Seconds> planned_startup() const { return guard_.planned_startup(); }
@@ -105,7 +110,8 @@ public:
         // What the replicas would take that the policy counts as `gpus`.
         [[nodiscard]] Gpus real(Gpus gpus) const;
     };
-    [[nodiscard]] GpuUse gpu_use(Role) const;
+    // Of the role, or of one of its pools.
+    [[nodiscard]] GpuUse gpu_use(Role, std::optional<std::size_t> pool = {}) const;
     // The GPUs of these counts in a role's pools, and of the role's minimum. An unknown size counts as 1.
     [[nodiscard]] Gpus gpus_of(Role, const PoolCounts&) const;
     [[nodiscard]] Gpus least_gpus(Role) const;
@@ -164,6 +170,7 @@ private:
     void take(const LatencyObserved&);
     void take(const UnservedObserved&);
     void take(const ScheduleSet&);
+    void take(const ReplicaLimits&);
 
     void note_breach(Role, const EngineObservation&);
     void forget(Role, EngineIndex);
@@ -176,6 +183,7 @@ private:
     void want_last_traffic(TimePoint now);
     void propose(const TickResult&, DiagnosticsReport&);
     [[nodiscard]] RolePlan plan_of(Role, const Restraint&) const;
+    [[nodiscard]] std::optional<ScheduleResult> scheduled_maximum(Role) const;
     void record_limits(const PerRole<RolePlan>&, TickResult&);
     void report(const Agenda::Due&, DiagnosticsReport);
     [[nodiscard]] bool at_zero() const;
@@ -196,6 +204,7 @@ private:
     Guard guard_;
     Agenda agenda_;
     ScheduleSet schedule_;              // has its own checkpoint section
+    ReplicaLimits limits_;              // likewise
     bool unmeasured_arrivals_ = false;  // in the last traffic reading
     std::optional<EarlyTraffic> early_;
     bool started_ = false;
@@ -216,6 +225,7 @@ private:
     // Told, never read by a step: a state that is loaded begins without it.
     PerRole<std::optional<Replicas>> without_budget_;
     PerRole<Needs> needs_;
+    std::vector<PoolNeeds> pool_needs_;
     std::vector<Hold> policy_holds_;  // of the last tick
     Effects effects_;
     std::size_t saved_bytes_ = 0;  // of the last save(): room for the next one

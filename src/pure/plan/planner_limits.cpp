@@ -20,6 +20,45 @@ void explain(Role role, const RolePlan& plan, Reason reason, TickResult& result)
 
 }  // namespace
 
+void Planner::take(const ReplicaLimits& e) {
+    const auto rises = [](std::optional<Replicas> before, std::optional<Replicas> after) {
+        return before && (!after || *after > *before);
+    };
+    const bool more =
+        std::ranges::any_of(all_roles, [&](Role role) { return rises(limits_.role[role], e.role[role]); }) ||
+        std::ranges::any_of(limits_.pools, [&](const PoolCount& pool) {
+            return rises(pool.replicas, count_of(e.pools, pool.name));
+        });
+    limits_ = e;
+    if (!more || config().policy.trigger != Trigger::event) return;
+    agenda_.pull_load(now_);
+    announce_wake(now_);
+}
+
+// Configured minimums outrank a schedule, and so does the count of a pause, which is one.
+std::optional<ScheduleResult> Planner::scheduled_maximum(Role role) const {
+    const TimePoint now = now_ + schedule_.clock_offset;
+    std::optional<ScheduleResult> lowest;
+    for (const ScheduleRange& range : schedule_.ranges) {
+        if (!pipeline_ || range.begin > now) break;
+        const std::optional<Replicas>& most = range.maximum[role];
+        if (most && range.end > now && (!lowest || *most < lowest->replicas))
+            lowest = ScheduleResult{range.name, *most, Seconds{0.0}, range.end - now};
+    }
+    if (!lowest) return lowest;
+    Replicas of_pools{0};
+    for (const PoolConfig& pool : config().pools) {
+        if (pool.role == role) of_pools = of_pools + Replicas{pool.min_replicas};
+    }
+    lowest->replicas = std::max({lowest->replicas, config().minimum(role), of_pools});
+    return lowest->replicas < config().maximum(role).value_or(Replicas{INT64_MAX}) ? lowest : std::nullopt;
+}
+
+std::optional<Replicas> Planner::maximum(Role role) const {
+    const std::optional<ScheduleResult> range = scheduled_maximum(role);
+    return range ? range->replicas : config().maximum(role);
+}
+
 RolePlan Planner::plan_of(Role role, const Restraint& restraint) const {
     const RoleFleet& replicas = fleet(role);
     RolePlan plan;
@@ -36,6 +75,8 @@ RolePlan Planner::plan_of(Role role, const Restraint& restraint) const {
     plan.gpus = policy_->capabilities()[role].num_gpu;
     plan.watts = replicas.watts();
     plan.terminating_gpus = replicas.inventory().workload.terminating_gpus;
+    plan.scheduled_maximum = restraint.scheduled_maximum;
+    plan.granted = limits_.role[role];
     return plan;
 }
 
@@ -51,10 +92,10 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
             hold = Reason::budget_capped;
         guard_.limited(role, hold, now_);
         if (hold == Reason::maximum_applied && plan.counted) guard_.fleet(role).write_off_unavailable(now_);
-        if (const auto most = config().maximum(role);
+        if (const auto most = maximum(role);
             most && result.without_budget[role] > most && config().pools.empty())
             result.without_budget[role] = most;
-        if (auto& why = result.why.role[role]) why->maximum = config().maximum(role);
+        if (auto& why = result.why.role[role]) why->maximum = maximum(role);
         for (const Role each : all_roles) {  // the other role's lost replicas hold GPUs too
             if (refused && plans[each].counted && (each == role || pipeline_))
                 guard_.fleet(each).write_off_unavailable(now_);

@@ -56,6 +56,7 @@ std::vector<PoolFacts> Planner::look_at_pools(TickInput& input) {
         const bool complete = !input.restraint[pools[i].role].ready_unknown;
         facts[i] = guard_.pools().look(i, Replicas{running[i]}, complete, now_);
         facts[i].workers = Replicas{reported[i]};
+        facts[i].granted = count_of(limits_.pools, pools[i].name);
     }
     return facts;
 }
@@ -100,7 +101,7 @@ Gpus Planner::GpuUse::real(Gpus gpus) const {
     return Gpus{std::llround(std::ceil(share * static_cast<double>(expected.count()) - rounding))};
 }
 
-Planner::GpuUse Planner::gpu_use(Role role) const {
+Planner::GpuUse Planner::gpu_use(Role role, std::optional<std::size_t> pool) const {
     GpuUse use;
     const auto add = [&use](const Inventory& told, Gpus each) {
         const auto gpus = [each](Replicas count) {
@@ -114,7 +115,8 @@ Planner::GpuUse Planner::gpu_use(Role role) const {
     const std::vector<PoolConfig>& pools = config().pools;
     if (pools.empty()) add(inventory(role), policy_->capabilities()[role].num_gpu.value_or(Gpus{1}));
     for (std::size_t i = 0; i < pools.size(); ++i) {
-        if (pools[i].role == role) add(guard_.pools().fleet(i).inventory(), pool_gpus(i));
+        if (pools[i].role == role && pool.value_or(i) == i)
+            add(guard_.pools().fleet(i).inventory(), pool_gpus(i));
     }
     return use;
 }

@@ -126,6 +126,7 @@ public:
     [[nodiscard]] std::uint64_t reversals() const { return reversals_; }
     // What the pods of a pool, or of a role without pools, hold. Empty while they are unknown.
     [[nodiscard]] std::optional<wire::Holding> holding(Role, const std::string& pool) const;
+    [[nodiscard]] wire::GpuTypes gpu_types(Role, const std::string& pool) const;
     // The ready replicas on nodes whose notice of removal has expired.
     [[nodiscard]] Replicas expired_notices() const;
     // Why a role has nothing to scale. Empty if each has a workload.

@@ -27,12 +27,17 @@ struct Claim {
     double replica = 1.0;                    // what one takes
     double held = 0.0;                       // is ordered now
     double weight = 1.0;                     // the cost of the requests that one unit serves
+    bool by_weight = false;                  // its share follows its weight alone, however much it needs
 
     [[nodiscard]] double all() const { return up_to[spare_tier]; }
 };
 
 // What each claim gets. The sum never exceeds the budget.
 [[nodiscard]] std::vector<double> allocate(double budget, std::span<const Claim>);
+
+// The same for claims that already have `granted`, which the budget does not include.
+[[nodiscard]] std::vector<double> allocate(double budget, std::span<const Claim>,
+                                           std::vector<double> granted);
 
 // The same for one deployment. A role keeps `unyielding` before any load counts, if that fits. If not even
 // the minimums fit, each role stays as it is, and the sum may exceed the budget.

@@ -28,9 +28,11 @@ struct RolePlan {
     bool rolling = false;
     std::optional<Gpus> gpus = Gpus{0};
     std::optional<std::int64_t> watts = 0;
-    std::optional<Reason> limited_by{};      // not set by the division of max_gpu_budget alone
-    Gpus gpu_credit{};                       // as in TickInput
-    std::optional<Gpus> terminating_gpus{};  // if they differ from new replicas in size
+    std::optional<Reason> limited_by{};           // not set by the division of max_gpu_budget alone
+    Gpus gpu_credit{};                            // as in TickInput
+    std::optional<Gpus> terminating_gpus{};       // if they differ from new replicas in size
+    std::optional<Replicas> scheduled_maximum{};  // as in Restraint
+    std::optional<Replicas> granted{};            // as in ReplicaLimits
 };
 
 enum class Division : std::uint8_t { pending, done };  // the classic policy divides max_gpu_budget itself

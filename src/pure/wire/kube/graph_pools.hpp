@@ -69,6 +69,7 @@ struct GraphPool {
     std::int64_t min_available = 0;                 // the graph accepts no count between 0 and this
     bool leader_first = false;                      // a group's workers are created once its leader is ready
     PauseMarks pause{};                             // of its workload or graph
+    std::string gpu_type{};                         // that its template selects (gpu_type.hpp)
 };
 
 struct WorkerGraph {

@@ -41,6 +41,7 @@ struct Pod {
     Gpus gpus{};                      // that it requests
     std::vector<std::string> claims;  // the names of its ResourceClaims, as far as they have been created
     bool gpus_shared = false;         // a table has counted one of them for another pod
+    std::string gpu_type;             // that it selects or claims (wire/kube/gpu_type.hpp)
 
     std::string address;
     std::map<std::string, std::int64_t> ports;  // TCP only, by name, or by number if they have none

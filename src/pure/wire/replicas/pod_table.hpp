@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,6 +21,12 @@ namespace dynaplan::wire {
 struct Holding {
     double replicas = 0.0;  // a group of which only some pods have a node counts in part
     Gpus gpus{};
+};
+
+// Types as in wire/kube/gpu_type.hpp.
+struct GpuTypes {
+    std::string next;                  // of the next replica
+    std::map<std::string, Gpus> held;  // by the pods that have a node and name a type
 };
 
 class PodTable {

@@ -50,6 +50,7 @@ public:
     // Empty while the pods are unknown, like the next one.
     [[nodiscard]] const std::optional<PodTable>& table() const { return table_; }
     [[nodiscard]] std::optional<Holding> holding() const;
+    [[nodiscard]] const GpuTypes& gpu_types() const { return gpu_types_; }
     // Why replicas cannot start, are about to go, or do not follow the count.
     [[nodiscard]] const std::vector<Obstacle>& obstacles() const { return obstacles_; }
     // What else an operator should know. Each has its own reason.
@@ -61,6 +62,7 @@ private:
     [[nodiscard]] Gpus each() const;
     void read_pods(const GraphPool&, Sources&);
     [[nodiscard]] GraphPool counted_by_pods(GraphPool) const;
+    void read_gpu_types();
     void add_gpus(const GraphPool&, InventoryRead&) const;
     void add_obstacles(const GraphPool&, const Sources&, InventoryRead&);
     void add_warnings(const GraphPool&, TimePoint now);
@@ -68,6 +70,7 @@ private:
     Options options_;
     CostTracker tracker_;
     PoolCost cost_;
+    GpuTypes gpu_types_;
     Replicas expected_{0};
     std::optional<GraphPool> last_found_;
     std::optional<PodTable> table_;

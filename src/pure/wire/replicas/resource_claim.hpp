@@ -13,6 +13,7 @@ namespace dynaplan::wire {
 struct ResourceClaim {
     Gpus gpus{};  // that are allocated, or else that it asks for
     bool allocated = false;
+    std::string gpu_type{};  // as in wire/kube/gpu_type.hpp
 };
 using ResourceClaims = std::map<std::string, ResourceClaim, std::less<>>;  // by name
 

@@ -318,11 +318,19 @@ void json_fields(auto& field, Is<ScheduleRange> auto& r) {
     field("end", r.end);
     field("prefill", r.minimum.prefill, FieldRule::if_set);
     field("decode", r.minimum.decode, FieldRule::if_set);
+    field("prefill_max", r.maximum.prefill, FieldRule::if_set);
+    field("decode_max", r.maximum.decode, FieldRule::if_set);
     field("rps", r.rps, FieldRule::if_set);
     field("one_off", r.one_off, FieldRule::if_set);
     if constexpr (reading<decltype(field)>) {
         if (r.end <= r.begin) field.fail("end", "must be after begin");
     }
+}
+
+void json_fields(auto& field, Is<ReplicaLimits> auto& e) {
+    field("prefill", e.role.prefill, FieldRule::if_set);
+    field("decode", e.role.decode, FieldRule::if_set);
+    field("pools", e.pools, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<ScheduleSet> auto& e) {
@@ -358,6 +366,7 @@ constexpr std::array event_forms{
     EventForm::of<ScheduleSet>("schedule"),
     EventForm::of<LatencyObserved>("latency"),
     EventForm::of<UnservedObserved>("unserved"),
+    EventForm::of<ReplicaLimits>("limits"),
 };
 static_assert(event_forms.size() == std::variant_size_v<EventBody>);
 

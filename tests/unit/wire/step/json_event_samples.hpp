@@ -75,6 +75,7 @@ inline std::vector<Event> sample_events() {
         LeaderChanged{false},
         DiscoveryChanged{true},
         DiscoveryChanged{false},
+        ReplicaLimits{{Replicas{0}, Replicas{4}}, {{"spot", Replicas{2}}}},
         ForecastWarmed{},
         ForecastWarmed{{traffic, quiet}},
         InventoryRead{Role::decode, Replicas{1}, Replicas{4}, false, Gpus{4}, 2800},

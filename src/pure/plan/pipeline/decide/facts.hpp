@@ -11,6 +11,11 @@ struct Reports {
     RoleTick tick;
     Market market;  // empty without pools
     Work work;      // of the measuring interval that this tick ended, if any
+
+    [[nodiscard]] std::optional<Replicas> maximum(const PlannerConfig& config) const {
+        return tick.restraint.scheduled_maximum ? tick.restraint.scheduled_maximum
+                                                : config.maximum(tick.role);
+    }
 };
 
 // The load and the capacity that follow from the reports. Symptoms have their whole level.

@@ -33,6 +33,7 @@ struct PoolView {
     // While its speed is unknown or stale: the most that a replica may turn out to carry.
     std::optional<double> hoped;
     double startup_s = 0.0;
+    std::optional<Replicas> granted;  // by shared budgets, with the stuck ones
 
     [[nodiscard]] std::int64_t serving() const { return std::min(ready, desired); }
     // Replicas that start have their GPUs too, unless the pool has no stock.

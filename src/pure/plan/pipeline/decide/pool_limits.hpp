@@ -14,12 +14,14 @@ struct PooledRole {
     Needs needs;          // in replicas of the reference pool
     Amounts foreign{};    // used by workers that belong to no pool
     bool closed = false;  // no count may change
+    std::optional<Replicas> maximum{};
 };
 
 struct PooledResult {
     MixProposal proposal;
     std::optional<Reason> limited_by;  // the role gets less capacity than it wants
     Claim gpus;
+    std::vector<PoolNeeds> needs;  // in the order of the market
 };
 
 [[nodiscard]] Amounts budget_of(const PlannerConfig&);
