@@ -29,7 +29,7 @@ def lenient(schema: Schema, pointer: str) -> Schema:
     """The rules of `schema`, for values in every form that the planner accepts. `pointer` is the place of the result."""
     if "anyOf" in schema and "const" in schema["anyOf"][-1]:  # a number, or a word for 0
         number, word = lenient(schema["anyOf"][0], pointer), schema["anyOf"][-1]["const"]
-        number["pattern"] = f"^({NUMBER}|{word})$"
+        number["pattern"] += f"|^{word}$"
         return {"anyOf": [number, {"const": False}]} if word == "off" else number
     if "anyOf" in schema:
         return {"anyOf": [lenient(one, f"{pointer}/anyOf/{i}") for i, one in enumerate(schema["anyOf"])]}
@@ -39,7 +39,9 @@ def lenient(schema: Schema, pointer: str) -> Schema:
         return {"anyOf": [{"enum": [False, 0]}, {"type": "string", "pattern": any_case(FALSE)}]}
     out = {rule: schema[rule] for rule in RULES if rule in schema}
     types = {schema["type"]} if isinstance(schema["type"], str) else set(schema["type"])
-    if "string" in types:
+    if "string" in types and types & {"integer", "number"}:  # a duration
+        out["pattern"] += f"|^{NUMBER}$"
+    elif "string" in types:
         types |= {"number", "boolean"}
     elif "boolean" in types:
         types |= {"integer", "string"}

@@ -10,6 +10,7 @@
 
 #include "app/cli/command_config.hpp"
 #include "app/cli/commands.hpp"
+#include "app/cli/duration_flags.hpp"
 #include "app/cli/help.hpp"
 #include "app/cli/usage_error.hpp"
 #include "app/version.hpp"
@@ -73,6 +74,7 @@ int main(int argc, char** argv) {
     add_publish_command(app, exit_code);
     add_step_command(app, exit_code);
     add_help_command(app, exit_code);
+    accept_duration_units(app);
     try {
         std::vector<std::string> words = with_default_command({argv + std::min(argc, 1), argv + argc});
         std::reverse(words.begin(), words.end());  // CLI11 takes them from the back

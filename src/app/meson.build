@@ -39,7 +39,7 @@ app_serve_units = custom_target(command: unify, output: units.format('app_serve'
 app_serve_lib = static_library('app_serve', app_serve_units, kwargs: app_settings, dependencies: app_uses)
 
 app_cli_src = files(
-  'cli/command_config.cpp', 'cli/config_flags.cpp', 'cli/help.cpp', 'cli/usage_error.cpp',
+  'cli/command_config.cpp', 'cli/config_flags.cpp', 'cli/duration_flags.cpp', 'cli/help.cpp', 'cli/usage_error.cpp',
   'cli/operate/command_control.cpp', 'cli/decisions/command_decisions.cpp', 'cli/decisions/command_decisions_etcd.cpp',
   'cli/decisions/command_decisions_follow.cpp', 'cli/decisions/command_decisions_http.cpp',
   'cli/decisions/command_decisions_once.cpp', 'cli/decisions/command_decisions_place.cpp',

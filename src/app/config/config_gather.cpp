@@ -60,7 +60,7 @@ void take(const Row& row, const Node& node, const Origin& at, Gathered& out) {
     if (row.later != nullptr) return check_later(row, node, at, out);
     if (row.list != nullptr) return keep(Setting{row, at, {}, node}, out);
     auto value = parse_single(*row.info(), node);
-    if (value) return keep(Setting{row, at, std::move(*value), {}}, out);
+    if (value) return keep(Setting{row, at, std::move(*value), node}, out);
     std::string message = value.error().message;
     if (node.kind != Kind::scalar) {
         message += node.kind == Kind::list ? ", not a list" : ", not a map";

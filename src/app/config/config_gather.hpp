@@ -15,7 +15,7 @@ struct Setting {
     Row row;
     Origin origin;
     FieldValue value;  // coerced, unless the row is a list or structured
-    Node node;         // of a list
+    Node node;         // as it was written
 };
 
 struct PlacedProblem {

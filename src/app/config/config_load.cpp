@@ -17,6 +17,7 @@
 #include "app/config/config_words.hpp"
 #include "app/config/config_workloads.hpp"
 #include "core/algorithm_choice.hpp"
+#include "core/fields/duration.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -264,7 +265,7 @@ private:
                 "--deployment: has no effect without deployments in the configuration");
         for (const Field& field : planner_fields()) {
             const Setting* s = find(field.path());
-            if (s == nullptr) continue;
+            if (s == nullptr || duration_in(field.unit, text_of(s->node.scalar))) continue;
             const std::string warning = unit_warning(field, s->value, s->origin.kind == Kind::flag);
             if (!warning.empty()) say(field.path(), warning);
         }

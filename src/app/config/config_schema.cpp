@@ -3,6 +3,7 @@
 #include "app/config/config_describe.hpp"
 #include "app/config/config_lists.hpp"
 #include "app/config/config_value.hpp"
+#include "core/fields/duration.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -36,7 +37,13 @@ Json type_of(const FieldInfo& f) {
         case FieldType::integer:
         case FieldType::number: add_numeric(out, f); break;
     }
-    if (f.nullable) out["type"] = {out["type"], "null"};
+    Json types = Json::array({out["type"]});
+    if (is_duration_field(f)) {
+        types.push_back("string");
+        out["pattern"] = duration_pattern;
+    }
+    if (f.nullable) types.push_back("null");
+    if (types.size() > 1) out["type"] = types;
     if (!f.zero_word.empty()) return Json{{"anyOf", {out, {{"const", f.zero_word}}}}};
     return out;
 }

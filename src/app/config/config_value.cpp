@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "app/config/config_words.hpp"
+#include "core/fields/duration.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -33,7 +34,8 @@ std::optional<double> positive_number(const FieldValue& value) {
 
 Result<FieldValue> parse_setting(const FieldInfo& field, const FieldValue& value) {
     const bool numeric = field.type == FieldType::integer || field.type == FieldType::number;
-    auto parsed = coerce(field, numeric ? without_digit_separators(value) : value);
+    auto parsed = in_field_unit(field, numeric ? without_digit_separators(value) : value);
+    if (parsed) parsed = coerce(field, *parsed);
     if (parsed) return parsed;
     const std::string hint = unit_warning(field, value);
     return failure(name_unicode_spaces(parsed.error().message) + (hint.empty() ? "" : "; " + hint));

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/fields/config_field_row.hpp"
+#include "core/fields/duration.hpp"
 #include "schedule/calendar.hpp"
 #include "schedule/cron.hpp"
 
@@ -33,7 +34,8 @@ void set_entry_fields(std::span<const NamedValue> values, Entry& entry, Problems
             continue;
         }
         const auto& field = entry_fields()[static_cast<std::size_t>(at - names.begin())];
-        const auto coerced = coerce(field, value);
+        auto coerced = in_field_unit(field, value);
+        if (coerced) coerced = coerce(field, *coerced);
         if (!coerced) out.push_back({name, coerced.error().message});
         if (coerced) field.set(entry, *coerced);
         if (!seen.insert(name).second) out.push_back({name, "is given twice"});

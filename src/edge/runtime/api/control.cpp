@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/fields/duration.hpp"
 #include "core/fields/pool_fields.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/step/json_event.hpp"
@@ -221,6 +222,14 @@ Result<PlannerConfig> Control::preview(const std::vector<NamedValue>& set) const
 }
 
 std::optional<std::string> Control::change(std::vector<NamedValue> set) {
+    for (auto& [name, value] : set) {
+        const FieldInfo* info = find_field(name);
+        if (const auto of_pool = pool_setting(name)) info = of_pool->field;
+        if (info == nullptr) continue;
+        Result<FieldValue> converted = in_field_unit(*info, value);
+        if (!converted) return name + ": " + converted.error().message;
+        value = std::move(*converted);
+    }
     const PlannerConfig before = service_.planner().config();
     if (const auto taken = service_.reconfigure(std::move(set)); !taken) return taken.error().message;
     next_revision();

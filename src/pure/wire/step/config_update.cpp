@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/fields/duration.hpp"
 #include "wire/base/json_at_path.hpp"
 #include "wire/base/json_nearest.hpp"
 
@@ -54,6 +55,8 @@ bool is_request_id(std::string_view id) {
 // Unlike a configuration file, this API does not convert "3" or 3.0 to an integer.
 Result<FieldValue> read_value(const FieldInfo& field, const json& value) {
     if (value.is_null() && field.nullable) return FieldValue{};
+    if (value.is_string() && duration_in(field.unit, value.get<std::string>()))
+        return in_field_unit(field, value.get<std::string>());
     switch (field.type) {
         case FieldType::boolean:
             if (!value.is_boolean()) return failure("must be true or false");

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <optional>
 
+#include "core/fields/duration.hpp"
 #include "wire/base/cell_text.hpp"
 #include "wire/base/json_nearest.hpp"
 
@@ -34,18 +35,7 @@ std::optional<std::string> take_matcher_value(std::string_view& text) {
 
 }  // namespace
 
-std::optional<double> parse_duration(std::string_view text) {
-    constexpr std::string_view units = "smhdwy";
-    constexpr std::array seconds{1.0, 60.0, 3600.0, 86'400.0, 604'800.0, 31'536'000.0};
-    std::optional<double> total;
-    for (; !text.empty(); text.remove_prefix(1)) {
-        const auto number = parse_cell_number(take_run(text, "0123456789."), '.');
-        const std::size_t unit = text.empty() ? std::string_view::npos : units.find(text.front());
-        if (!number || unit == std::string_view::npos) return std::nullopt;
-        total = total.value_or(0.0) + *number * seconds[unit];
-    }
-    return total;
-}
+std::optional<double> parse_duration(std::string_view text) { return duration_in("s", text); }
 
 Result<HistoryPeriod> parse_history_period(std::string_view text, std::int64_t now) {
     const std::size_t slash = text.find('/');

@@ -53,6 +53,8 @@ bool accepts(const Json& schema, const Json& value) {
     const Json& type = schema.at("type");
     const bool type_fits = type.is_string() ? fits(type) : std::ranges::any_of(type, fits);
     if (!type_fits) return false;
+    if (value.is_string() && schema.contains("pattern"))
+        return std::regex_search(value.get<std::string>(), std::regex{schema["pattern"].get<std::string>()});
     if (value.is_number()) {
         const double v = value;
         if (schema.contains("minimum") && v < schema["minimum"].get<double>()) return false;
