@@ -662,6 +662,7 @@ components:
               name: {type: string, description: "Without `deployments`, the model's name, or `default`."}
               leader: {type: boolean}
               advisory: {type: boolean}
+              measure_only: {type: boolean}
               paused: {type: boolean, description: Also by the settings pause_prefill and pause_decode.}
               pause: {$ref: '#/components/schemas/Pause'}
               pause_stored: {type: boolean}
@@ -1270,6 +1271,7 @@ components:
           description: Conditions that block scaling.
           items: {type: object}
         advisory: {type: boolean}
+        measure_only: {type: boolean}
         scale_down_window_s: {type: number, nullable: true}
         warnings: {$ref: '#/components/schemas/Warnings'}
     Conclusion: {type: string, description: "The result of the last tick or its holds, in words."}
@@ -1297,6 +1299,7 @@ components:
         tick_every_s: {type: number}
         mode: {type: string, enum: [disagg, prefill, decode, agg]}
         advisory: {type: boolean}
+        measure_only: {type: boolean}
         leader: {type: boolean}
         missing:
           type: array

@@ -161,6 +161,7 @@ private:
             if (s.row.planner != nullptr) s.row.planner->set(planner, s.value);
         }
         force_easy_target(planner);
+        planner.advisory = planner.advisory || planner.measure_only;
         out_.config.planner = planner;
         take_pools(gathered_, out_.config);
         for (const Problem& p : find_problems(out_.config.planner)) problem(p.field, p.message);
@@ -273,6 +274,10 @@ private:
         if (p.itl > p.ttft && ttft != nullptr && unit_warning(*ttft->row.planner, ttft->value).empty() &&
             (p.mode == Mode::agg || p.mode == Mode::disagg))
             say("itl", "is higher than ttft; check that the two are not swapped");
+        if (p.measure_only) {
+            for (const auto* name : {"ttft", "itl", "schedules"})
+                say(name, "has no effect while measure_only is true");
+        }
         if (p.easy()) {
             const std::string unused =
                 "has no effect with optimization_target " + std::string{to_string(p.optimization_target)};

@@ -149,13 +149,26 @@ std::string config_reference() {
     const auto chapter = [&out](std::string_view title, const std::string& table) {
         out += "## " + std::string{title} + "\n\n" + table + "\n";
     };
-    chapter(
-        "Common settings",
-        take_table(rows, {"mode", "ttft", "itl", "slo_attainment", "max_gpu_budget", "min_endpoint",
-                          "max_endpoint", "prefill_engine_num_gpu", "decode_engine_num_gpu", "startup_time_s",
-                          "advisory", "environment", "scrape.targets", "bus.endpoints", "pools",
-                          "capabilities.decode.max_num_seqs", "capabilities.decode.max_num_batched_tokens",
-                          "kubernetes.decode_workload", "kubernetes.pod_deletion_cost"}));
+    chapter("Common settings", take_table(rows, {"mode",
+                                                 "ttft",
+                                                 "itl",
+                                                 "slo_attainment",
+                                                 "max_gpu_budget",
+                                                 "min_endpoint",
+                                                 "max_endpoint",
+                                                 "prefill_engine_num_gpu",
+                                                 "decode_engine_num_gpu",
+                                                 "startup_time_s",
+                                                 "advisory",
+                                                 "measure_only",
+                                                 "environment",
+                                                 "scrape.targets",
+                                                 "bus.endpoints",
+                                                 "pools",
+                                                 "capabilities.decode.max_num_seqs",
+                                                 "capabilities.decode.max_num_batched_tokens",
+                                                 "kubernetes.decode_workload",
+                                                 "kubernetes.pod_deletion_cost"}));
     std::vector<std::string> scaling;
     for (const Field& f : planner_fields()) {
         if (f.section.empty()) scaling.push_back(f.path());

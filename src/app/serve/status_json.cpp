@@ -27,6 +27,8 @@ std::string activity_of(ServedDeployment& deployment) {
     if (const auto& pause = deployment.api().pauses().current()) return pause->message;
     if (!service.diagnostics()) return "Starting.";
     const PlannerConfig& config = service.planner().config();
+    if (config.measure_only)
+        return runtime::conclusion_of(service, deployment.around(), entry_role(config.mode));
     std::string text = config.advisory ? "Advisory:" : "";
     for (const Role role : roles_in(config.mode)) {
         if (config.mode == Mode::disagg)
@@ -55,7 +57,7 @@ void write_roles(wire::JsonWriter& w, const runtime::Service& service) {
         w.member("desired", planner.expected(role).value_or(ready).count());
         const bool staged = report && report->why.role[role] && report->why.role[role]->stages;
         w.member_or_null("load", staged ? report->why.role[role]->stages->demand.load : std::nullopt);
-        if (planner.config().advisory)
+        if (planner.config().advisory && !planner.config().measure_only)
             write_advice(w, service.found().recommended[role],
                          staged ? &*report->why.role[role]->stages : nullptr);
         w.end_object();
@@ -97,6 +99,7 @@ void write_status(wire::JsonWriter& w, ServedDeployment& deployment, bool with_h
     const runtime::Service& service = deployment.service();
     w.member("name", deployment.display_name()).member("leader", service.leading());
     w.member("advisory", service.planner().config().advisory).member("paused", deployment.paused());
+    w.member("measure_only", service.planner().config().measure_only);
     write_pause(w, deployment);
     write_roles(w, service);
     write_rates(w, service, deployment.meter().rates());

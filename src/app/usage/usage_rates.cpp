@@ -187,7 +187,7 @@ std::optional<usage::Rates> rates_of(const runtime::Service& service, const Pric
     // What engines measured before they went says nothing about the requests that find none.
     const bool down =
         std::ranges::any_of(roles_in(mode), [&](Role role) { return report->ready[role] == Replicas{0}; });
-    if (down) rates.attainment = rejects ? std::optional{0.0} : std::nullopt;
+    if (down) rates.attainment = rejects && !config.measure_only ? std::optional{0.0} : std::nullopt;
     if (down && rejects) {
         rates.requests = amount(report->measured->rejected_rps.value_or(0.0));
         rates.tokens = 0.0;

@@ -58,9 +58,11 @@ std::vector<NewsLine> News::look() {
 }
 
 void News::look_at_advisory_mode(std::vector<NewsLine>& lines) {
-    if (advisory_ == service_.planner().config().advisory) return;
+    const PlannerConfig& config = service_.planner().config();
+    if (advisory_ == (config.advisory && !config.measure_only)) return;
     advisory_ = !advisory_;
     logged_recommendation_ = {};
+    if (config.measure_only) return;
     lines.push_back(
         {false, advisory_ ? "advisory mode is on: recommendations are logged, and no decisions are published"
                           : "advisory mode is off: decisions are published"});

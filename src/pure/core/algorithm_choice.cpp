@@ -52,6 +52,8 @@ std::vector<Problem> algorithm_warnings(const PlannerConfig& config) {
     unused(
         {"slo_attainment", "target_utilization", "scale_down_window_s", "scale_down_rate", "startup_time_s"},
         "has no effect under the classic policy; see policy.algorithm");
+    unused({"measure_only"},
+           "shows no percentiles or targets under the classic policy; see policy.algorithm");
     if (config.policy.algorithm != Algorithm::choose || config.easy()) return warnings;
     if (config.preset == Preset::dynamo) {
         warnings.push_back(

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "plan/classic/patience.hpp"
+#include "plan/measure_only.hpp"
 #include "plan/planner.hpp"
 
 namespace dynaplan::plan {
@@ -120,6 +121,10 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
             result.why.role[role]->stages->hot_engine = tracker_.key_of(role, *at);
         if (const auto& at = result.slow_engine[role])
             result.why.role[role]->stages->slow_engine = tracker_.key_of(role, *at);
+    }
+    if (config().measure_only) {
+        result = measurements_of(result);
+        plans = {};
     }
     record_limits(plans, result);
     policy_holds_ = result.holds;

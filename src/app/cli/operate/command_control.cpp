@@ -52,7 +52,7 @@ std::string explanation_text(const ordered_json& answer, bool stages) {
         append(about, stages || !about.contains("summary") ? "lines" : "summary", "  ");
     }
     append(answer, "warnings", "warning: ");
-    if (answer.value("advisory", false))
+    if (answer.value("advisory", false) && !answer.value("measure_only", false))
         out += "Advisory mode is on: no decisions are published. Set advisory to false to scale.\n";
     return out;
 }

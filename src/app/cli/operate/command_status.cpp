@@ -22,6 +22,10 @@ struct StatusOptions {
     bool watch = false;
 };
 
+bool gives_advice(const nlohmann::ordered_json& row) {
+    return row.value("advisory", false) && !row.value("measure_only", false);
+}
+
 TextRow status_row(const nlohmann::ordered_json& row) {
     std::string replicas;
     std::string load;
@@ -34,20 +38,21 @@ TextRow status_row(const nlohmann::ordered_json& row) {
     }
     const auto attainment = number_at(row, "attainment");
     const bool estimated = attainment && row.value("attainment_source", "") == "estimated";
+    const std::string attained = (estimated ? "~" : "") + share_text(attainment) + " of " +
+                                 wire::brief(row.value("slo_attainment", 0.0), 5) + '%';
     return {row.value("name", ""),
             replicas,
             figure_text(number_at(row, "gpus")),
             figure_text(number_at(row, "requests_per_second")),
             load,
-            (estimated ? "~" : "") + share_text(attainment) + " of " +
-                wire::brief(row.value("slo_attainment", 0.0), 5) + '%',
+            row.value("measure_only", false) ? "-" : attained,
             figure_text(number_at(row, "cost_per_hour")),
             row.value("activity", "")};
 }
 
 // As in "3 + 5 (spot 4, on-demand 1)".
 std::string advice_text(const nlohmann::ordered_json& row) {
-    if (!row.value("advisory", false)) return "-";
+    if (!gives_advice(row)) return "-";
     std::string text;
     for (const auto& role : row.value("roles", nlohmann::ordered_json::object())) {
         text += (text.empty() ? "" : " + ") + figure_text(number_at(role, "advised"));
@@ -62,8 +67,7 @@ std::string advice_text(const nlohmann::ordered_json& row) {
 
 std::string status_text(const nlohmann::ordered_json& status) {
     std::vector<TextRow> rows{{"MODEL", "READY", "GPUS", "REQ/S", "LOAD", "ATTAINMENT", "COST/H", "STATUS"}};
-    const bool advises = std::ranges::any_of(status.at("deployments"),
-                                             [](const auto& row) { return row.value("advisory", false); });
+    const bool advises = std::ranges::any_of(status.at("deployments"), gives_advice);
     if (advises) rows.front().insert(rows.front().end() - 1, "ADVISED");
     std::string notes;
     const auto warn = [&notes](const std::string& text) {

@@ -74,9 +74,12 @@ void write_role_status(wire::JsonWriter& w, const Service& service, const Surrou
     if (const auto& why = report->why.role[role]; why && why->stages && why->stages->trial)
         w.member("trial_text", wire::trial_sentence(*why->stages->trial));
     w.member("conclusion", conclusion_of(service, around, role));
-    write_texts(w, "summary", wire::summary_lines(role, *report, service.planner().config().slo_attainment));
+    const PlannerConfig& config = service.planner().config();
+    const std::vector<std::string> none;
+    write_texts(w, "summary",
+                config.measure_only ? none : wire::summary_lines(role, *report, config.slo_attainment));
     write_texts(w, "findings", findings_of(service, role));
-    write_texts(w, "lines", wire::stage_lines(role, *report));
+    write_texts(w, "lines", config.measure_only ? none : wire::stage_lines(role, *report));
 }
 
 }  // namespace
@@ -122,6 +125,7 @@ void StateFeed::send() {
 }
 
 std::string conclusion_of(const Service& service, const Surroundings& around, Role role) {
+    if (service.planner().config().measure_only) return "Only measuring, until latency targets are chosen.";
     const auto& report = service.diagnostics();
     return report ? wire::conclusion_of(role, *report, context_of(service, around)) : "";
 }
@@ -132,6 +136,7 @@ std::string explanation_json(const Service& service, const Surroundings& around)
                                   [&](wire::JsonWriter& w, std::optional<Role> role) {
                                       if (role) return write_role_status(w, service, around, *role);
                                       w.member("advisory", service.planner().config().advisory);
+                                      w.member("measure_only", service.planner().config().measure_only);
                                       w.member_or_null("scale_down_window_s",
                                                        wire::count_of(service.found().shrink_after));
                                       write_texts(w, "warnings", warnings_of(service, around));
@@ -149,6 +154,7 @@ std::string summary_json(const Service& service, const Surroundings& around) {
     w.member_or_null("tick_at", report ? std::optional{seconds_of(service.diagnostics_at())} : std::nullopt);
     w.member("tick_every_s", config.load_adjustment_interval.count());
     w.member("mode", to_string(config.mode)).member("advisory", config.advisory);
+    w.member("measure_only", config.measure_only);
     write_targets(w, service);
     write_texts(w, "warnings", warnings_of(service, around));
     w.member("leader", service.leading()).key("missing").begin_array();

@@ -170,6 +170,8 @@ std::vector<Problem> find_problems(const PlannerConfig& c) {
     check_maximum(c, problems);
     check_budget(c, problems);
     check_other_budgets(c, problems);
+    if (c.measure_only && !c.advisory)
+        problems.push_back({"advisory", "cannot be false while measure_only is true; set both to false"});
     for (Problem& problem : find_pool_problems(c)) problems.push_back(std::move(problem));
     return problems;
 }

@@ -104,6 +104,9 @@ std::vector<Problem> set_fields_with_places(PlannerConfig& config, std::span<con
             problems.push_back(std::move(*problem));
     }
     force_easy_target(changed);
+    // If advisory was set to false here, find_problems() reports the conflict.
+    if (std::ranges::count(written, "advisory", &Written::name) == 0)
+        changed.advisory = changed.advisory || changed.measure_only;
     // With a field left unset the rules would speak of values that nobody wrote.
     for (Problem& p : find_problems(changed)) {
         const bool known = std::ranges::any_of(problems, [&p](const Problem& q) {

@@ -248,6 +248,9 @@ std::vector<Field> model_rows() {
             "How long a throughput tick waits for traffic metrics before it runs without them."),
         row<&C::advisory>("", "advisory", {.while_running = true},
                           "Dry run: compute and show decisions without publishing them."),
+        row<&C::measure_only>("", "measure_only", {.while_running = true},
+                              "Only measure latency, and show what targets would cost. Turns advisory on, "
+                              "but gives no advice and states no attainment or saving."),
         row<&C::paused, &PerRole<bool>::prefill>(
             "", "pause_prefill", {.while_running = true},
             "Pause all scaling of prefill replicas. Metrics are still collected."),
