@@ -1,6 +1,8 @@
 // The committed pages that are made from the table: UPDATE=1 writes them again.
 #include <doctest/doctest.h>
 
+#include <regex>
+
 #include <nlohmann/json.hpp>
 
 #include "app/cli/command_config.hpp"
