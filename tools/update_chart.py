@@ -39,7 +39,7 @@ def lenient(schema: Schema, pointer: str) -> Schema:
         return {"anyOf": [{"enum": [False, 0]}, {"type": "string", "pattern": any_case(FALSE)}]}
     out = {rule: schema[rule] for rule in RULES if rule in schema}
     types = {schema["type"]} if isinstance(schema["type"], str) else set(schema["type"])
-    if "string" in types and types & {"integer", "number"}:  # a duration
+    if "pattern" in schema and types & {"integer", "number"}:  # a duration
         out["pattern"] += f"|^{NUMBER}$"
     elif "string" in types:
         types |= {"number", "boolean"}
