@@ -604,6 +604,9 @@ components:
                     min_endpoint: {type: integer, description: In mode agg.}
                     prefill_min_endpoint: {type: integer}
                     decode_min_endpoint: {type: integer}
+                    max_endpoint: {type: integer, description: In mode agg.}
+                    prefill_max_endpoint: {type: integer}
+                    decode_max_endpoint: {type: integer}
                     requests_per_second: {type: number}
     Operation:
       description: The state of an update.

@@ -118,6 +118,7 @@ std::vector<std::string> ServedDeployment::own_warnings() {
     if (kubernetes_) std::ranges::move(kubernetes_->pauses().warnings(), std::back_inserter(warnings));
     if (const std::string problem = parts_.config_problem(name_); !problem.empty())
         warnings.push_back("The configuration file is not in force: " + problem);
+    if (budget_warnings) std::ranges::move(budget_warnings(), std::back_inserter(warnings));
     if (!meter_->trouble().empty()) warnings.push_back("Ledger: " + meter_->trouble());
     return warnings;
 }

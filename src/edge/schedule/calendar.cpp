@@ -82,7 +82,9 @@ void add_ranges(const Entry& entry, TimePoint from, TimePoint to, std::vector<Sc
                            begin,
                            end,
                            {entry.minimum(Role::prefill), entry.minimum(Role::decode)},
-                           entry.requests_per_second});
+                           entry.requests_per_second,
+                           false,
+                           {entry.maximum(Role::prefill), entry.maximum(Role::decode)}});
         }
     };
     const Seconds duration = entry.duration.value_or(Seconds{0.0});

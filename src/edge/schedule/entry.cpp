@@ -68,8 +68,11 @@ void check_times(const Entry& e, Problems& out) {
 }
 
 void check_counts(const Entry& e, const PlannerConfig& c, Problems& out) {
-    if (!e.minimum(Role::prefill) && !e.minimum(Role::decode) && !e.requests_per_second)
-        out.push_back({"", "needs min_endpoint, a minimum for a role, or requests_per_second"});
+    if (!e.minimum(Role::prefill) && !e.minimum(Role::decode) && !e.requests_per_second &&
+        !e.maximum(Role::prefill) && !e.maximum(Role::decode))
+        out.push_back(
+            {"",
+             "needs min_endpoint, a minimum for a role, or requests_per_second, unless it sets a maximum"});
     double gpus = 0.0;
     std::string largest;  // the last field that raises a minimum
     for (const Role role : all_roles) {
@@ -93,11 +96,38 @@ void check_counts(const Entry& e, const PlannerConfig& c, Problems& out) {
                                     std::to_string(c.max_gpu_budget) + "; lower it or raise the budget"});
 }
 
+void check_maximums(const Entry& e, const PlannerConfig& c, Problems& out) {
+    for (const Role role : all_roles) {
+        const std::string name{to_string(role)};
+        const bool own = (role == Role::prefill ? e.prefill_max_endpoint : e.decode_max_endpoint).has_value();
+        const std::string field = (own ? name + "_" : "") + "max_endpoint";
+        if (own && (c.mode == Mode::agg || !has_role(c.mode, role)))
+            out.push_back(
+                {field, "is not allowed in mode " + std::string{to_string(c.mode)} + "; use max_endpoint"});
+        const std::optional<Replicas> count = e.maximum(role);
+        if (!count || !has_role(c.mode, role)) continue;
+        if (const Replicas least = std::max(c.minimum(role), e.minimum(role).value_or(Replicas{0}));
+            *count < least)
+            out.push_back({field, "is below the minimum of " + std::to_string(least.count()) + " for " +
+                                      name + "; raise it or lower the minimum"});
+        if (const auto most = c.maximum(role); most && *count > *most)
+            out.push_back({field, "is above the maximum of " + std::to_string(most->count()) + " for " +
+                                      name +
+                                      ", which a schedule can only lower; lower it or raise that maximum"});
+    }
+}
+
 }  // namespace
 
 std::optional<Replicas> Entry::minimum(Role role) const {
     const auto& own = role == Role::prefill ? prefill_min_endpoint : decode_min_endpoint;
     const auto& count = own ? own : min_endpoint;
+    return count ? std::optional{Replicas{*count}} : std::nullopt;
+}
+
+std::optional<Replicas> Entry::maximum(Role role) const {
+    const auto& own = role == Role::prefill ? prefill_max_endpoint : decode_max_endpoint;
+    const auto& count = own ? own : max_endpoint;
     return count ? std::optional{Replicas{*count}} : std::nullopt;
 }
 
@@ -120,6 +150,11 @@ std::span<const FieldOf<Entry>> entry_fields() {
                                                     "Minimum prefill replicas; overrides min_endpoint."),
         row_of<Entry, &Entry::decode_min_endpoint>("", "decode_min_endpoint", replicas(),
                                                    "Minimum decode replicas; overrides min_endpoint."),
+        row_of<Entry, &Entry::max_endpoint>("", "max_endpoint", replicas(), "Maximum replicas per role."),
+        row_of<Entry, &Entry::prefill_max_endpoint>("", "prefill_max_endpoint", replicas(),
+                                                    "Maximum prefill replicas; overrides max_endpoint."),
+        row_of<Entry, &Entry::decode_max_endpoint>("", "decode_max_endpoint", replicas(),
+                                                   "Maximum decode replicas; overrides max_endpoint."),
         row_of<Entry, &Entry::requests_per_second>(
             "", "requests_per_second", {.minimum = 0, .above_minimum = true, .maximum = 1e9},
             "Expected total request rate, which is sized like measured load."),
@@ -139,6 +174,7 @@ tl::expected<Entry, std::vector<Problem>> read_entry(std::span<const NamedValue>
                  "must be 1 to 63 lowercase letters, digits, - and _, and begin with a letter or digit"});
         check_times(entry, problems);
         check_counts(entry, config, problems);
+        check_maximums(entry, config, problems);
     }
     if (!problems.empty()) return tl::unexpected{std::move(problems)};
     return entry;

@@ -57,6 +57,7 @@ void Planner::resume(TimePoint now) {
     guard_.resume(now_);
     tracker_.forget_joined();  // whoever tells of engines now, begins anew
     policy_->resume();
+    limits_ = {};  // the budgets that set them may be gone
     early_.reset();
     announced_ = Agenda::never;  // whoever runs it now has been told of no wake-up
 }

@@ -29,6 +29,7 @@ constexpr SectionId models_section{"models", 2, 1};
 constexpr SectionId forecasts_section{"forecasts", 2, 1};
 constexpr SectionId policy_section{"policy", 2, 1};
 constexpr SectionId schedule_section{"schedule", 1, 0};  // only while there are ranges
+constexpr SectionId limits_section{"limits", 1, 0};      // only while there are any
 constexpr std::array policy_sections{std::pair{PolicySection::models, models_section},
                                      std::pair{PolicySection::forecasts, forecasts_section},
                                      std::pair{PolicySection::policy, policy_section}};
@@ -172,6 +173,8 @@ std::string StoredState::write(Planner& planner) {
     state += section(policy_section, from_policy(PolicySection::policy));
     if (!planner.schedule_.ranges.empty())
         state += section(schedule_section, [&](StateWriter& out) { planner.schedule_.archive(out); });
+    if (planner.limits_ != ReplicaLimits{})
+        state += section(limits_section, [&](StateWriter& out) { planner.limits_.archive(out); });
     planner.saved_bytes_ = state.size();
     return state;
 }
@@ -234,6 +237,10 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     if (auto schedule = stored->find(schedule_section)) {
         schedule->record([&] { planner.schedule_.archive(*schedule); });
         if (!schedule->at_end()) return bad_section(schedule_section, "is corrupt");
+    }
+    if (auto limits = stored->find(limits_section)) {
+        limits->record([&] { planner.limits_.archive(*limits); });
+        if (!limits->at_end()) return bad_section(limits_section, "is corrupt");
     }
     planner.refresh_capabilities();
     for (const auto& [part, id] : policy_sections) {

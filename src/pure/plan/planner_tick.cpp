@@ -90,6 +90,8 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         if (!has_role(config().mode, role)) continue;
         if (pipeline_) guard_.await_counts(input.restraint[role], now);
         if (!pipeline_) add_patience(role, guard_, config(), input);
+        if (const auto range = scheduled_maximum(role))
+            input.restraint[role].scheduled_maximum = range->replicas;
         plans[role] = plan_of(role, input.restraint[role]);
         plans[role].gpu_credit = input.gpu_credit[role] = gpu_use(role).credit();
         if (const std::int64_t workers = tracker_.workers(role); workers > 0) {
@@ -107,6 +109,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         if (auto& why = result.why.role[role]) {
             why->unavailable = input.restraint[role].lost + input.restraint[role].overdue;
             if (why->stages) why->stages->obstacles = obstacles_of(role);
+            if (why->stages) why->stages->schedule_maximum = scheduled_maximum(role);
             // A worker that drains has left the list and its pool, but still reports.
             if (why->stages && why->stages->without_pool > Replicas{0} && guard_.listed()) {
                 Replicas listed{tracker_.workers_joined(role, TimePoint::max())};
@@ -130,6 +133,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     policy_holds_ = result.holds;
     without_budget_ = result.without_budget;
     needs_ = result.needs;
+    pool_needs_ = std::move(result.pool_needs);
     guard_.asked(result);
     DiagnosticsReport diagnostics;
     static_cast<TickFindings&>(diagnostics) = static_cast<const TickFindings&>(result);

@@ -290,6 +290,12 @@ std::optional<wire::Holding> KubeFleet::holding(Role role, const std::string& po
     return found == parts_.end() ? std::nullopt : found->inventory.holding();
 }
 
+wire::GpuTypes KubeFleet::gpu_types(Role role, const std::string& pool) const {
+    const auto found = std::ranges::find_if(
+        parts_, [&](const Part& part) { return part.role == role && part.name == pool; });
+    return found == parts_.end() ? wire::GpuTypes{} : found->inventory.gpu_types();
+}
+
 Replicas KubeFleet::expired_notices() const {
     Replicas count{0};
     for (const Part& part : parts_) count = count + part.inventory.expired_notices();

@@ -68,7 +68,9 @@ void write_range(wire::JsonWriter& w, const ScheduleRange& range, const std::opt
     if (range.end != schedule::unknown_end) w.member("end", schedule::format_time(range.end, zone));
     for (const Role role : all_roles) {
         const std::string prefix = mode == Mode::agg ? "" : std::string{to_string(role)} + "_";
-        if (has_role(mode, role)) w.member_if(prefix + "min_endpoint", wire::count_of(range.minimum[role]));
+        if (!has_role(mode, role)) continue;
+        w.member_if(prefix + "min_endpoint", wire::count_of(range.minimum[role]));
+        w.member_if(prefix + "max_endpoint", wire::count_of(range.maximum[role]));
     }
     w.member_if("requests_per_second", range.rps);
 }

@@ -41,9 +41,9 @@ std::vector<Workload> workloads_of(const Market& market, const Counts& target, c
     for (std::size_t i = 0; i < target.size(); ++i) {
         const PoolView& pool = market.pools[i];
         const Offer& offer = market.offers[i];
+        const Replicas most{config.pools[pool.index].max_replicas.value_or(INT64_MAX)};
         workloads.push_back({in.pools[pool.index].desired, Replicas{pool.ready + pool.disrupted},
-                             Replicas{pool.unready_kept},
-                             Replicas{config.pools[pool.index].max_replicas.value_or(INT64_MAX)},
+                             Replicas{pool.unready_kept}, std::min(most, pool.granted.value_or(most)),
                              !pool.is_short, offer.level * offer.pace, offer.takes, Replicas{target[i]}});
     }
     return workloads;
@@ -87,6 +87,7 @@ PerRole<Allocated> Pipeline::allocate_to_roles(PerRole<Allocated> roles, const P
         plan.needs = own.needs;
         if (config_.pools.empty()) continue;
         if (const auto& gpus = in.pools[facts[role].market.pools.front().index].gpus) plan.gpus = gpus;
+        plan.granted = facts[role].market.pools.front().granted;
         plan.frozen = plan.frozen || own.closed;
     }
     limit_fleet(plans, config_, Division::pending);
@@ -100,8 +101,8 @@ PerRole<Allocated> Pipeline::allocate_to_roles(PerRole<Allocated> roles, const P
         clamp_to(own.limited, plan.target, clamp_of(reason), reason);
         const Amounts takes{static_cast<double>(plan.gpus.value_or(Gpus{1}).count()),
                             static_cast<double>(plan.watts.value_or(0)), 1.0};
-        own.workloads = {{tick.desired(), tick.ready, tick.restraint.unready_kept, Replicas{INT64_MAX}, true,
-                          1.0, takes, plan.target}};
+        own.workloads = {{tick.desired(), tick.ready, tick.restraint.unready_kept,
+                          plan.granted.value_or(Replicas{INT64_MAX}), true, 1.0, takes, plan.target}};
     }
     return roles;
 }
@@ -116,8 +117,13 @@ PerRole<Allocated> Pipeline::allocate_to_pools(PerRole<Allocated> roles, const P
         MixDemand demand = mix_demand(roles[role].limited.result.replicas, facts[role], config_);
         demand.cover_time = state(role).capacity.budget().cover_time();
         state(role).mix.follow(demand);
-        return PooledRole{&state(role).mix,  &market,   demand,
-                          roles[role].needs, {foreign}, roles[role].closed};
+        return PooledRole{&state(role).mix,
+                          &market,
+                          demand,
+                          roles[role].needs,
+                          {foreign},
+                          roles[role].closed,
+                          facts[role].maximum(config_)};
     });
     PerRole<PooledResult> mixed = limit_pools(pooled, config_);
     for (const Role role : roles_) {
@@ -150,6 +156,9 @@ void Pipeline::explain_pools(const TickStages& stages, const TickInput& in, Tick
         };
         result.without_budget[role] = gpus(spare_tier);
         result.needs[role] = {gpus(present_tier), gpus(forecast_tier)};
+        result.pool_needs.resize(config_.pools.size());
+        for (std::size_t i = 0; i < own.pooled.needs.size(); ++i)
+            result.pool_needs[own.facts.market.pools[i].index] = own.pooled.needs[i];
     }
     write_pool_decision(stages, in, config_, result);
 }

@@ -83,8 +83,8 @@ PerRole<Safe> Pipeline::keep_serving(const PerRole<Facts>& facts, const PerRole<
             return Safe{targets_of(own.workloads), {}};
         std::vector<Workload> workloads = own.workloads;
         const Replicas proposed = sum_of(workloads);
-        spare[replica_resource] =
-            static_cast<double>((config_.maximum(role).value_or(Replicas{INT64_MAX}) - proposed).count());
+        spare[replica_resource] = static_cast<double>(
+            (facts[role].maximum(config_).value_or(Replicas{INT64_MAX}) - proposed).count());
         const RoleTick& tick = facts[role].tick;
         const Demand& demand = facts[role].demand;
         const bool arrivals = (requested(in) || demand.traffic.arrivals) && !demand.traffic.idle &&

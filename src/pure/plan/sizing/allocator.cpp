@@ -20,6 +20,7 @@ double share_tier(Tier tier, double left, std::span<const Claim> claims, std::ve
     const auto place_of = [&](std::size_t i) {
         const Claim& claim = claims[i];
         const double weight = std::clamp(claim.weight, 1.0 / extreme_weight, extreme_weight);
+        if (claim.by_weight) return Place{(granted[i] + claim.replica / 2.0) / weight, -weight, i};
         const double rank = weight * weight * (granted[i] < claim.held ? held_factor : 1.0);
         return Place{granted[i] / claim.up_to[tier] / rank, -rank, i};
     };
@@ -32,8 +33,9 @@ double share_tier(Tier tier, double left, std::span<const Claim> claims, std::ve
         waiting.pop();
         const Claim& claim = claims[i];
         const double need = claim.up_to[tier];
+        const double divided = claim.by_weight ? left / static_cast<double>(claims.size()) : need;
         const double replicas =
-            std::min(std::ceil(need / claim.replica / most_lots), std::floor(left / claim.replica));
+            std::min(std::ceil(divided / claim.replica / most_lots), std::floor(left / claim.replica));
         const double end = granted[i] < claim.held ? std::min(claim.held, need) : need;
         const double lot = std::min(replicas * claim.replica, end - granted[i]);
         if (!(lot > 0.0)) continue;
@@ -47,7 +49,10 @@ double share_tier(Tier tier, double left, std::span<const Claim> claims, std::ve
 }  // namespace
 
 std::vector<double> allocate(double budget, std::span<const Claim> claims) {
-    std::vector<double> granted(claims.size());
+    return allocate(budget, claims, std::vector<double>(claims.size()));
+}
+
+std::vector<double> allocate(double budget, std::span<const Claim> claims, std::vector<double> granted) {
     double left = std::max(0.0, budget);
     for (const Tier tier : {minimum_tier, present_tier, forecast_tier, spare_tier}) {
         double asked = 0.0;

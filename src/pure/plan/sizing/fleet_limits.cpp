@@ -197,6 +197,13 @@ void keep_gpu_floor(Plans& plans, const Resource& gpus, double floor, const PerR
     }
 }
 
+void keep_granted(Plans& plans) {
+    for (const Role role : all_roles) {
+        RolePlan& plan = plans[role];
+        set(plan, std::min(plan.target, plan.granted.value_or(plan.target)), Reason::budget_capped);
+    }
+}
+
 void keep_power_budget(Plans& plans, const PlannerConfig& config, Division division) {
     // During a rolling update, surge pods draw power that the counts do not show.
     if (!plans.prefill.watts || !plans.decode.watts || plans.prefill.rolling || plans.decode.rolling) {
@@ -231,12 +238,13 @@ void limit_fleet(Plans& plans, const PlannerConfig& config, Division division) {
     PerRole<bool> capped;
     for (const Role role : all_roles) {
         RolePlan& plan = plans[role];
-        maximum[role] = config.maximum(role).value_or(Replicas{INT64_MAX});
+        maximum[role] = plan.scheduled_maximum.value_or(config.maximum(role).value_or(Replicas{INT64_MAX}));
         capped[role] = !plan.frozen && std::max(plan.wish, plan.target) > maximum[role];
         if (!capped[role]) continue;
         plan.wish = std::min(plan.wish, maximum[role]);
         plan.target = std::min(plan.target, maximum[role]);
     }
+    keep_granted(plans);
     const Gpus budget = Gpus{config.max_gpu_budget} + plans.prefill.gpu_credit + plans.decode.gpu_credit;
     const Resource gpus{{static_cast<double>(plans.prefill.gpus.value_or(Gpus{1}).count()),
                          static_cast<double>(plans.decode.gpus.value_or(Gpus{1}).count())},
@@ -261,6 +269,7 @@ void limit_fleet(Plans& plans, const PlannerConfig& config, Division division) {
     if (sized) await_open_order(plans, gpus);
     if (config.min_gpu_budget >= 0)
         keep_gpu_floor(plans, gpus, static_cast<double>(config.min_gpu_budget), maximum);
+    keep_granted(plans);  // the steps between may have raised a target
     if (config.enable_power_awareness && config.total_gpu_power_limit)
         keep_power_budget(plans, config, division);
     for (const Role role : all_roles) {

@@ -6,6 +6,7 @@
 
 #include "wire/base/json_at_path.hpp"
 #include "wire/kube/command_words.hpp"
+#include "wire/kube/gpu_type.hpp"
 #include "wire/kube/pause_annotations.hpp"
 
 namespace dynaplan::wire {
@@ -100,6 +101,7 @@ GraphPool service_pool(const std::string& name, const json& service, const json&
     pool.role = text_at(service, {"subComponentType"}).value_or("");
     read_counts(service, pool);
     pool.gpus = gpus_in(service, "gpu");
+    pool.gpu_type = selected_gpu_type(value_at(service, {"extraPodSpec"}));
     pool.power_annotation = text_at(service, {"extraPodMetadata", "annotations", power_limit_annotation});
     if (!pool.power_annotation)
         pool.power_annotation = text_at(service, {"annotations", power_limit_annotation});
@@ -119,6 +121,7 @@ std::optional<GraphPool> component_pool(const json& component, const json& graph
     const json& leader = pod_template(component, "leader");
     const json& follower = pod_template(component, "worker");
     pool.gpus = gpus_in(main_container(leader), "nvidia.com/gpu");
+    pool.gpu_type = selected_gpu_type(value_at(follower, {"spec"}));
     if (&follower != &leader) pool.follower_gpus = gpus_in(main_container(follower), "nvidia.com/gpu");
     pool.power_annotation = text_at(leader, {"metadata", "annotations", power_limit_annotation});
     read_command_line(main_container(leader), pool);

@@ -5,6 +5,7 @@
 
 #include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
+#include "wire/kube/gpu_type.hpp"
 #include "wire/kube/graph_cost.hpp"
 #include "wire/kube/kube_api.hpp"
 #include "wire/kube/pause_annotations.hpp"
@@ -65,11 +66,13 @@ void read_workload_templates(const json& object, GraphPool& pool) {
         pod = at_path(*group, {"workerTemplate"});
         if (const json* leader = at_path(*group, {"leaderTemplate"}); leader != nullptr && pod != nullptr) {
             pool.follower_gpus = template_gpus(*pod).value_or("0");
+            pool.gpu_type = selected_gpu_type(value_at(*pod, {"spec"}));
             pod = leader;
         }
     }
     if (pod == nullptr) return;
     pool.gpus = template_gpus(*pod);
+    if (pool.gpu_type.empty()) pool.gpu_type = selected_gpu_type(value_at(*pod, {"spec"}));
     pool.claims_devices = !items_at(*pod, {"spec", "resourceClaims"}).empty();
     pool.limits = template_limits(*pod);
     pool.power_annotation = text_at(*pod, {"metadata", "annotations", power_limit_annotation});

@@ -7,6 +7,7 @@
 #include "core/text.hpp"
 #include "wire/base/dom_parser.hpp"
 #include "wire/kube/argument_limits.hpp"
+#include "wire/kube/gpu_type.hpp"
 #include "wire/kube/graph_cost.hpp"
 
 namespace dynaplan::wire {
@@ -41,6 +42,10 @@ std::vector<PodValue> pod_items(const PodValue& value) {
 
 std::optional<std::string> optional_pod_text(const PodValue& value) {
     return value.is_string() ? std::optional{pod_text(value)} : std::nullopt;
+}
+
+std::string pod_json(const PodValue& value) {
+    return value.is_object() ? simdjson::minify(value.value_unsafe()) : "{}";
 }
 
 Obstacle obstacle_in(const PodValue& status) {
@@ -193,6 +198,8 @@ std::optional<Pod> parse_pod(std::string_view text) {
     pod.deletion_cost = optional_pod_text(annotations[deletion_cost_key]);
     pod.own_deletion_cost = optional_pod_text(annotations[own_deletion_cost_key]);
     pod.gpus = requested_gpus(item["spec"]);
+    pod.gpu_type =
+        selected_gpu_type(pod_json(item["spec"]["nodeSelector"]), pod_json(item["spec"]["affinity"]));
     read_pod_owners(item["metadata"], pod);
     read_pod_labels(item["metadata"]["labels"], pod);
     read_pod_status(item["status"], pod);

@@ -52,6 +52,8 @@ void PodTable::add_claims(const ResourceClaims& claims) {
                 const auto claim = claims.find(name);
                 if (claim == claims.end()) continue;
                 pod.gpus_shared = pod.gpus_shared || (counted.contains(name) && claim->second.gpus > Gpus{0});
+                if (pod.gpu_type.empty() && claim->second.gpus > Gpus{0})
+                    pod.gpu_type = claim->second.gpu_type;
                 if (!counted.insert(name).second) continue;
                 pod.gpus = pod.gpus + claim->second.gpus;
                 if (!claim->second.allocated && !pod.terminating && !unallocated_) unallocated_ = name;

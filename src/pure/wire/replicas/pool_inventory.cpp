@@ -1,6 +1,7 @@
 #include "wire/replicas/pool_inventory.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/plural.hpp"
@@ -82,9 +83,29 @@ InventoryRead PoolInventory::update(Sources sources) {
         read.expected = read.unschedulable = expected_;
         read.expected_gpus.reset();
     }
+    read_gpu_types();
     read.gpus = cost_.gpus;
     read.watts = cost_.watts;
     return read;
+}
+
+// Claims and admission webhooks give a pod a type that its template does not show. Such a type stays until no
+// pod has it any more, and while there are no pods.
+void PoolInventory::read_gpu_types() {
+    gpu_types_.held.clear();
+    std::set<std::string> staying;
+    for (const Pod& pod : table_ ? std::span{table_->pods()} : std::span<const Pod>{}) {
+        if (pod.gpus == Gpus{0}) continue;
+        if (!pod.terminating) staying.insert(pod.gpu_type);
+        if (!pod.node.empty() && !pod.gpu_type.empty())
+            gpu_types_.held[pod.gpu_type] = gpu_types_.held[pod.gpu_type] + pod.gpus;
+    }
+    std::string& next = gpu_types_.next;
+    if (last_found_ && !last_found_->gpu_type.empty()) {
+        next = last_found_->gpu_type;
+    } else if (!staying.empty() && (next.empty() || !staying.contains(next))) {
+        next = *staying.rbegin();
+    }
 }
 
 void PoolInventory::add_gpus(const GraphPool& pool, InventoryRead& read) const {

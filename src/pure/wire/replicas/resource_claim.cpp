@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "wire/base/json_at_path.hpp"
+#include "wire/kube/gpu_type.hpp"
 
 namespace dynaplan::wire {
 
@@ -25,15 +26,25 @@ Gpus gpus_of_request(const nlohmann::json& request) {
         takes_gpus(choice, "deviceClassName") ? std::min(most, count_at(choice, {"count"}).value_or(1)) : 0};
 }
 
+// The class of a claim's only request may have any name.
+std::string type_of_claim(const nlohmann::json& object) {
+    const auto requests = items_at(object, {"spec", "devices", "requests"});
+    for (const nlohmann::json& request : requests) {
+        if (requests.size() == 1 || gpus_of_request(request) > Gpus{0}) return claimed_gpu_type(request);
+    }
+    return "";
+}
+
 }  // namespace
 
 ResourceClaim parse_resource_claim(std::string_view text) {
     const nlohmann::json object = json_of(text);
     if (const nlohmann::json* allocation = at_path(object, {"status", "allocation"})) {
         const auto is_gpu = [](const nlohmann::json& result) { return takes_gpus(result, "driver"); };
-        return {Gpus{std::ranges::count_if(items_at(*allocation, {"devices", "results"}), is_gpu)}, true};
+        return {Gpus{std::ranges::count_if(items_at(*allocation, {"devices", "results"}), is_gpu)}, true,
+                type_of_claim(object)};
     }
-    ResourceClaim claim;
+    ResourceClaim claim{.gpu_type = type_of_claim(object)};
     for (const nlohmann::json& request : items_at(object, {"spec", "devices", "requests"}))
         claim.gpus = claim.gpus + gpus_of_request(request);
     return claim;

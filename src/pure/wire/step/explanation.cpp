@@ -11,6 +11,7 @@
 #include "wire/step/margin_text.hpp"
 #include "wire/step/pool_text.hpp"
 #include "wire/step/reason_text.hpp"
+#include "wire/step/schedule_text.hpp"
 #include "wire/step/trial_text.hpp"
 
 namespace dynaplan::wire {
@@ -200,16 +201,6 @@ std::string outcomes_sentence(const CapacityResult& capacity, const std::optiona
     return out + ".";
 }
 
-std::string schedule_sentence(const std::optional<ScheduleResult>& range) {
-    if (!range) return "";
-    std::string out =
-        " Schedule: " + range->name + " asks for " + pluralized(range->replicas.count(), "replica");
-    if (range->rps) out += " (" + brief(*range->rps) + " requests/s are expected)";
-    out += range->begins_in > Seconds{0.0} ? ", and begins in " + brief(range->begins_in.count())
-                                           : ", and ends in " + brief(range->ends_in.count());
-    return out + (range->capacity_unknown ? " s; the cost of a request has not been measured yet." : " s.");
-}
-
 // ", because CAUSE (reason)."
 std::string because(Reason reason, std::string_view cause, std::string_view other_cause = {}) {
     std::string out;
@@ -270,6 +261,7 @@ std::vector<std::string> lines_of(Role role, const RoleWhy& y, const Diagnostics
     add(capacity_sentence(y, s));
     add(outcomes_sentence(s.capacity, report.measured));
     add(schedule_sentence(s.schedule));
+    add(schedule_maximum_sentence(s.schedule_maximum));
     if (s.trial) lines.push_back(trial_sentence(*s.trial));
     // The later stages do not show a hold if the stabilize stage has already kept the count.
     add(recommend_sentence(s) + (s.recommend.replicas != s.hold.replicas ? held : ""));

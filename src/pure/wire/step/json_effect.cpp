@@ -122,6 +122,7 @@ void json_fields(FieldWriter& field, const Stages& s) {
     field("scale_down_at", s.scale_down_at, FieldRule::if_set);
     field("breach", s.breach, FieldRule::if_set);
     field("schedule", s.schedule, FieldRule::if_set);
+    field("schedule_maximum", s.schedule_maximum, FieldRule::if_set);
     field("trial", s.trial, FieldRule::if_set);
     field("baselines", s.baselines, FieldRule::if_set);
     field("pools", s.pools, FieldRule::if_set);

@@ -38,7 +38,7 @@ PerRole<Recommendation> recommend(std::span<const ClaimRule> rules, const PerRol
     for (const Role role : roles_in(config.mode)) {
         const Demand& demand = facts[role].demand;
         recommended[role] = largest_claim(rules, facts[role], {false, demand.load_until_next_order}, config);
-        const Replicas most = config.maximum(role).value_or(Replicas{INT64_MAX});
+        const Replicas most = facts[role].maximum(config).value_or(Replicas{INT64_MAX});
         if (std::min(recommended[role].result.replicas, most) > facts[role].tick.counted_replicas)
             rise = std::max(rise.value_or(1.0), ratio(demand.load_until_next_order, demand.load));
     }

@@ -21,6 +21,7 @@ PooledResult only_pool(const Market& market, const Allocated& allocated, Replica
     PooledResult named;
     named.gpus.up_to = {0.0, gpus(allocated.needs.present), gpus(allocated.needs.forecast), gpus(wish)};
     named.proposal = {{count}, {count}, {reason}, static_cast<double>(count), lacks_stock};
+    named.needs = {{wish, allocated.needs.present.value_or(wish), allocated.needs.forecast.value_or(wish)}};
     return named;
 }
 

@@ -135,6 +135,7 @@ Market MixStage::market_of(const TickInput& in, const PoolSpeeds& speeds, std::o
         if (pool.minimum > 0) pool.minimum = std::max(pool.minimum + pool.disrupted, pool.min_available);
         pool.is_short = records_[i].is_short();
         pool.may_come = facts.may_come;
+        pool.granted = facts.granted;
         pool.known = speed.known() || records_[i].unmeasurable() || config.advisory;
         pool.too_slow = speed.too_slow && any_usable;
         pool.startup_s = facts.startup.value_or(config.startup_time).count();

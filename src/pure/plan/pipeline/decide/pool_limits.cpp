@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <functional>
+#include <utility>
 
 namespace dynaplan::plan::pipeline {
 
@@ -73,8 +74,8 @@ Claim claim_of(const PooledRole& role, const Counts& target, Resource r) {
 }
 
 // Unlike a budget, a maximum bounds only the order, and does not wait for replicas to stop.
-MixRoom room_of(Role role, const PlannerConfig& config) {
-    const std::optional<Replicas> most = config.maximum(role);
+MixRoom room_of(const PooledRole& role) {
+    const std::optional<Replicas>& most = role.maximum;
     return {{HUGE_VAL, HUGE_VAL, most ? static_cast<double>(most->count()) : HUGE_VAL},
             {HUGE_VAL, HUGE_VAL, HUGE_VAL}};
 }
@@ -85,6 +86,72 @@ Reason limit_reason(const Market& market, const MixProposal& unlimited, const Mi
     const bool by_power =
         amounts_of(market.offers, unlimited.plan)[watt_resource] > room.limit[watt_resource];
     return by_power ? Reason::power_budget_clamped : Reason::budget_capped;
+}
+
+bool exceeds_grant(const PoolView& pool, std::int64_t count) {
+    return pool.granted && count > pool.granted->count();
+}
+
+void limit_to_grant(Market& market, std::size_t i) {
+    PoolView& pool = market.pools[i];
+    Offer& offer = market.offers[i];
+    if (!pool.granted) return;
+    pool.most = std::clamp<std::int64_t>(pool.granted->count() - pool.stuck, 0, pool.most);
+    if (exceeds_grant(pool, pool.min_available)) pool.most = 0;
+    pool.minimum = std::min(pool.minimum, pool.granted->count());
+    offer.most = std::min(offer.most, pool.most);
+    offer.least = std::min(offer.least, offer.most);
+}
+
+// Empty if no pool has a grant.
+std::optional<Market> within_grants(const Market& market) {
+    if (std::ranges::none_of(market.pools, [](const PoolView& pool) { return pool.granted.has_value(); }))
+        return std::nullopt;
+    Market limited = market;
+    for (std::size_t i = 0; i < market.pools.size(); ++i) limit_to_grant(limited, i);
+    return limited;
+}
+
+// The role asks for its best mixture. Where a grant refuses that, it also asks for the next best.
+Counts wishes_of(const PooledRole& role, Market market) {
+    Counts wishes(market.pools.size());
+    for (bool refused = true; std::exchange(refused, false);) {
+        const Counts target = role.mix->propose(market, role.demand, room_of(role)).target;
+        for (std::size_t i = 0; i < target.size(); ++i) {
+            if (exceeds_grant(market.pools[i], wishes[i])) continue;
+            wishes[i] = target[i];
+            if (!exceeds_grant(market.pools[i], wishes[i])) continue;
+            limit_to_grant(market, i);
+            refused = true;
+        }
+    }
+    return wishes;
+}
+
+// While the granted replicas suffice, a wish for others is a move, which is spare.
+void add_needs(const PooledRole& role, const Counts& wishes, PooledResult& result) {
+    const auto part = [&](std::optional<Replicas> need, std::int64_t count) {
+        const double share = ratio(static_cast<double>(need.value_or(role.demand.wanted).count()),
+                                   static_cast<double>(role.demand.wanted.count()), 1.0);
+        return Replicas{
+            std::llround(std::ceil(std::min(1.0, share) * static_cast<double>(count) - replica_rounding))};
+    };
+    for (std::size_t i = 0; i < wishes.size(); ++i) {
+        const PoolView& pool = role.market->pools[i];
+        std::int64_t& target = result.proposal.target[i];
+        target = std::min(target, pool.granted.value_or(Replicas{target}).count());
+        const std::int64_t wanted = role.closed ? pool.desired + pool.stuck : std::max(target, wishes[i]);
+        const std::int64_t needed = result.limited_by || role.closed ? wanted : target;
+        result.needs.push_back(
+            {Replicas{wanted}, part(role.needs.present, needed), part(role.needs.forecast, needed)});
+        PoolReason& reason = result.proposal.reasons[i];
+        if (exceeds_grant(pool, wanted)) {
+            reason = PoolReason::budget;
+            if (result.limited_by) result.limited_by = Reason::budget_capped;
+        } else if (reason == PoolReason::maximum && pool.granted == Replicas{target}) {
+            reason = target > 0 ? PoolReason::cheapest : PoolReason::not_needed;
+        }
+    }
 }
 
 }  // namespace
@@ -103,13 +170,18 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
     Amounts terminating{};
     PerRole<PooledResult> out;
     PerRole<Amounts> used;
+    PerRole<std::optional<Market>> limited;
+    PerRole<Counts> wishes;
     auto least_gpus = static_cast<double>(config.min_gpu_budget);
     for (const Role role : roles) {
         PooledRole& own = in[role];
+        limited[role] = within_grants(*own.market);
+        if (const auto& within = limited[role])
+            wishes[role] = wishes_of(own, *std::exchange(own.market, &*within));
         const Market& market = *own.market;
         // The last role makes up the lower GPU bound.
         if (role == roles.back()) own.demand.least[gpu_resource] = least_gpus;
-        out[role].proposal = own.mix->propose(market, own.demand, room_of(role, config));
+        out[role].proposal = own.mix->propose(market, own.demand, room_of(own));
         used[role] =
             in_use(market, counts_of(market, [](const PoolView& pool) { return pool.desired + pool.stuck; }));
         least_gpus -=
@@ -136,7 +208,7 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
         const PooledRole& own = in[role];
         const Market& market = *own.market;
         const Role other = role == Role::prefill ? Role::decode : Role::prefill;
-        MixRoom room = room_of(role, config);
+        MixRoom room = room_of(own);
         for (const Resource r : budgeted) {
             room.limit[r] = std::max(granted[role][r], budget[r] - granted[other][r]);
             room.free[r] = budget[r] - terminating[r] - used[other][r];
@@ -148,6 +220,7 @@ PerRole<PooledResult> limit_pools(PerRole<PooledRole> in, const PlannerConfig& c
             result.proposal = own.mix->propose(market, own.demand, room);
         if (result.proposal.capacity < static_cast<double>(own.demand.wanted.count()) - replica_rounding)
             result.limited_by = limit_reason(market, unlimited, result.proposal, room);
+        add_needs(own, limited[role] ? wishes[role] : unlimited.target, result);
         if (own.closed) continue;
         used[role] = in_use(market, result.proposal.target);
         // What is too little for one more replica of this role may be enough for the next one.
