@@ -5,6 +5,9 @@
 // limits that moved are handed on in a task of the loop. A proposal passes permits() first: whatever a
 // planner makes of its limit, the budget holds.
 //
+// A planner with several types of GPU, or with less than its minimum, also gets a limit for each role or
+// pool.
+//
 // The loop's thread. A service must live as long as it is a member.
 #pragma once
 
@@ -23,9 +26,11 @@
 #include "budget/arbiter.hpp"
 #include "budget/call.hpp"
 #include "port/clock.hpp"
+#include "runtime/budget_scope.hpp"
 #include "runtime/service.hpp"
 #include "runtime/split_leadership.hpp"
 #include "runtime/step_times.hpp"
+#include "wire/replicas/pod_table.hpp"
 
 namespace dynaplan::runtime {
 
@@ -36,6 +41,8 @@ public:
         double weight = 1.0;                        // what its lost requests count
         std::optional<Gpus> most;                   // its own maximum
         std::function<void(bool)> set_candidate{};  // enters or leaves its leader election; may be empty
+        std::string name_space{};
+        std::function<wire::GpuTypes(const BudgetScope&)> gpu_types{};  // of a role or a pool; may be empty
     };
     struct Parts {
         port::Clock& clock;
@@ -61,10 +68,17 @@ public:
     [[nodiscard]] budget::Arbiter& arbiter() { return arbiter_; }
     [[nodiscard]] const budget::Arbiter& arbiter() const { return arbiter_; }
     [[nodiscard]] TimePoint now() const { return std::max(now_, clock_now()); }
-    // What the member said last; null before its first tick.
+    // What the member said last, or its first part; null before its first tick.
     [[nodiscard]] const budget::Ask* ask(std::size_t member) const {
-        return seats_[member].ask ? &*seats_[member].ask : nullptr;
+        const std::optional<budget::Ask>& first = seats_[member].parts.front().ask;
+        return first ? &*first : nullptr;
     }
+    // Of all its parts; empty before its first tick.
+    [[nodiscard]] std::optional<Gpus> wanted(std::size_t member) const;
+    // What an operator has to correct: a type without a budget, or a minimum that the quotas do not allow.
+    [[nodiscard]] std::vector<std::string> problems(std::size_t member) const;
+    // Those, and the quotas that keep it from growing.
+    [[nodiscard]] std::vector<std::string> warnings(std::size_t member) const;
     // The arbiter's last word on a member, as JSON; empty while there was none.
     [[nodiscard]] const std::string& last_grant(std::size_t member) const { return seats_[member].grant; }
     [[nodiscard]] const std::map<std::string, std::uint64_t, std::less<>>& refused() const {
@@ -73,15 +87,20 @@ public:
     [[nodiscard]] const StepTimes& calls() const { return calls_; }
 
 private:
+    struct Part {
+        BudgetScope scope;
+        std::optional<budget::Ask> ask;
+        budget::Ask real_ask;        // the same as the arbiter knows it, with each replica at its own size
+        PerRole<Replicas> proposed;  // by the decisions that the store may still write
+        Gpus replaced{};             // the targets before the last proposal, until that is acknowledged
+        PerRole<std::array<Replicas, 3>> recent_needs{};  // the present needs of the last ticks, newest first
+    };
     struct Seat {
         explicit Seat(const Member& m) : member{m} {}
         Member member;
-        std::optional<budget::Ask> ask;
-        budget::Ask real_ask;  // the same as the arbiter knows it, with each replica at its own size
+        std::vector<Part> parts = std::vector<Part>(1);  // all have an ask, or none
         std::string grant;
-        PerRole<Replicas> proposed;  // by the decisions that the store may still write
-        Gpus replaced{};             // the targets before the last proposal, until that is acknowledged
-        bool told = false;           // the arbiter knows `ask`, and nothing was proposed since
+        bool told = false;  // the arbiter knows the asks, and nothing was proposed since
         // Reports come by the thousand: only ticks and decisions change where a planner stands.
         std::optional<TimePoint> ticked_at;
         std::optional<std::pair<DecisionId, DecisionState>> decided;
@@ -93,25 +112,33 @@ private:
         Gpus earlier_limit{};         // before the last regroup
         bool deferred = false;        // its last proposal, for a higher limit
         double rps_per_gpu = 1.0;
-        PerRole<std::array<Replicas, 3>> recent_needs{};  // the present needs of the last ticks, newest first
         Leader leader = Leader::unknown;
     };
     [[nodiscard]] Gpus ceiling(std::size_t member) const;
     [[nodiscard]] TimePoint clock_now() const { return parts_.clock.now(); }
     [[nodiscard]] bool update_ask(std::size_t member);
     [[nodiscard]] bool ranks_last(const Seat&) const;
-    [[nodiscard]] bool update_wants(const Seat&, budget::Ask&) const;
-    void tell(std::size_t member, const budget::Ask&);
+    [[nodiscard]] bool update_wants(const Seat&, const Part&, budget::Ask&) const;
+    void tell(std::size_t member, const std::vector<budget::Ask>&);
+    [[nodiscard]] static bool orders(const Service*);
+    [[nodiscard]] static bool has_read_store(const Service&);
+    [[nodiscard]] std::vector<BudgetScope> scopes_of(const Member&) const;
+    [[nodiscard]] bool knows_parts(const Seat&) const;
+    void add_types(const Member&, const BudgetScope&, budget::Ask&) const;
+    void add_shortages(std::size_t member, bool of_minimum, std::vector<std::string>&) const;
+    [[nodiscard]] ReplicaLimits replica_limits(std::size_t member, Gpus limit, Gpus minimum) const;
+    [[nodiscard]] Leader leader_of(std::size_t member) const;
     void observe_leaders();
-    [[nodiscard]] budget::Permission permission_for(std::size_t member, Gpus targets);
-    [[nodiscard]] bool awaits_higher_limit(std::size_t member, Gpus targets);
+    [[nodiscard]] budget::Permission permission_for(std::size_t member, const std::vector<Gpus>& of_parts);
+    [[nodiscard]] bool awaits_higher_limit(std::size_t member, const std::vector<Gpus>& targets);
     [[nodiscard]] Result<void> fit_minimum(std::size_t member,
                                            std::vector<std::pair<std::string, FieldValue>>&) const;
     [[nodiscard]] bool permits(std::size_t member, const ScaleTo&);
-    [[nodiscard]] std::optional<budget::Ask> ask_of(Seat&) const;
+    [[nodiscard]] std::optional<budget::Ask> ask_of(Seat&, Part&) const;
     budget::Answer call(budget::Call);
     void hand_on_soon();
     void hand_on();
+    void hand_on_to(std::size_t member, bool lower);
 
     budget::Arbiter arbiter_;
     std::vector<Seat> seats_;
@@ -120,6 +147,7 @@ private:
     TimePoint now_{};
     std::map<std::string, std::uint64_t, std::less<>> refused_;  // proposals, by cause
     StepTimes calls_;                                            // of the arbiter
+    bool quotas_changed_ = false;                                // since the last review
     bool asked_to_hand_on_ = false;
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

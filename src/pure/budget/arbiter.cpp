@@ -31,7 +31,8 @@ std::string problem_of(const ArbiterConfig& config) {
         all = std::min(all + std::min(config.minimum[i], unlimited_gpus), unlimited_gpus);
         arithmetic += (i > 0 ? " + " : "") + plain(config.minimum[i]) + " (" + config.names[i] + ")";
     }
-    if (all > config.most) {
+    // The minimums of one namespace must not keep the deployments of another out.
+    if (all > config.most && config.quotas.namespaces.empty()) {
         return "deployment minimums exceed the GPU budget: " + arithmetic + " = " + plain(all) +
                " GPUs, budget " + plain(config.most);
     }
@@ -50,7 +51,7 @@ std::string_view to_string(Permission p) {
 }
 
 Result<Arbiter> Arbiter::create(ArbiterConfig config) {
-    DYNAPLAN_ASSERT(!config.names.empty() && config.names.size() == config.minimum.size());
+    DYNAPLAN_ASSERT(config.names.size() == config.minimum.size());
     if (config.most < Gpus{0}) config.most = unlimited_gpus;
     if (const std::string wrong = problem_of(config); !wrong.empty()) return failure(wrong);
     return Arbiter{std::move(config)};
@@ -60,7 +61,7 @@ Result<Grants> Arbiter::change(Gpus most, Gpus least, TimePoint now) {
     ArbiterConfig changed = config_;
     changed.most = most < Gpus{0} ? unlimited_gpus : most;
     changed.least = least;
-    for (std::size_t i = 0; i < seats_.size(); ++i) changed.minimum[i] = minimum(i);
+    changed.minimum = minimums();
     if (const std::string wrong = problem_of(changed); !wrong.empty()) return failure(wrong);
     config_ = std::move(changed);
     return review(now);
@@ -68,7 +69,8 @@ Result<Grants> Arbiter::change(Gpus most, Gpus least, TimePoint now) {
 
 Result<void> Arbiter::check_minimum(std::size_t deployment, Gpus gpus) const {
     ArbiterConfig changed = config_;
-    for (std::size_t i = 0; i < seats_.size(); ++i) changed.minimum[i] = i == deployment ? gpus : minimum(i);
+    changed.minimum = minimums();
+    changed.minimum.at(deployment) = gpus;
     if (const std::string wrong = problem_of(changed); !wrong.empty()) return failure(wrong);
     return {};
 }
@@ -83,15 +85,17 @@ void Arbiter::start(TimePoint now) {
 bool Arbiter::settle(TimePoint now) {
     const auto silent = [](const Seat& seat) { return !seat.asked; };
     if (now < settles_at_ || std::ranges::any_of(seats_, silent)) return false;
-    for (std::size_t i = 0; i < seats_.size(); ++i) seats_[i].limit = std::max(minimum(i), seats_[i].held);
+    for (std::size_t i = 0; i < seats_.size(); ++i) seats_[i].limit = std::max(guaranteed(i), seats_[i].held);
     divide_free();
     return settled_ = true;
 }
 
 void Arbiter::divide_free() {
-    const Gpus free = std::max(config_.most - committed(), Gpus{0});
-    const Gpus part{free.count() / static_cast<std::int64_t>(seats_.size())};
-    for (Seat& seat : seats_) seat.limit = seat.limit + part;
+    const std::vector<Gpus> parts = uncommitted().equal_parts();
+    for (std::size_t i = 0; i < seats_.size(); ++i) {
+        // Only an ask tells which quotas apply.
+        if (seats_[i].asked || config_.quotas.empty()) seats_[i].limit = seats_[i].limit + parts[i];
+    }
 }
 
 Result<void> Arbiter::regroup(ArbiterConfig config, const std::vector<std::optional<std::size_t>>& from) {
@@ -100,8 +104,12 @@ Result<void> Arbiter::regroup(ArbiterConfig config, const std::vector<std::optio
     if (!next) return tl::unexpected{next.error()};
     for (std::size_t i = 0; i < from.size(); ++i) {
         if (!from[i]) continue;
-        Seat& seat = next->seats_[i] = seats_.at(*from[i]);
-        seat.limit = std::min(seat.limit, std::max(seat.held, wanted_of(seat.ask)));
+        for (const std::size_t old : seats_of(static_cast<std::int64_t>(*from[i]))) {
+            Seat& seat = seats_.at(old).owner ? next->seats_.emplace_back() : next->seats_[i];
+            seat = seats_[old];
+            if (seat.owner) seat.owner = i;
+            seat.limit = std::min(seat.limit, std::max(seat.held, wanted_of(seat.ask)));
+        }
     }
     config_ = std::move(next->config_);
     seats_ = std::move(next->seats_);
@@ -111,6 +119,12 @@ Result<void> Arbiter::regroup(ArbiterConfig config, const std::vector<std::optio
 
 Gpus Arbiter::minimum(std::size_t i) const {
     return seats_[i].asked ? minimum_of(seats_[i].ask) : config_.minimum[i];
+}
+
+std::vector<Gpus> Arbiter::minimums() const {
+    std::vector<Gpus> all(config_.names.size());
+    for (std::size_t i = 0; i < seats_.size(); ++i) all[owner(i)] = all[owner(i)] + minimum(i);
+    return all;
 }
 
 // What the minimums leave.
@@ -126,30 +140,56 @@ Gpus Arbiter::committed() const {
     return all;
 }
 
-Grants Arbiter::ask(std::int64_t deployment, const Ask& ask, TimePoint now) {
-    Seat& seat = seats_.at(static_cast<std::size_t>(deployment));
-    // What a proposal would have held counts no longer where nothing came of it.
-    const bool same = seat.ask == ask && seat.held == held_by(ask) && seat.target == targets_of(ask);
-    if (seat.asked && same && (!due_ || now < *due_)) return {};
-    seat.ask = ask;
-    seat.asked = true;
-    seat.held = held_by(ask);
-    seat.target = targets_of(ask);
-    return review(now);
+Grants Arbiter::ask(std::int64_t deployment, const Ask& ask, TimePoint now, std::span<const Ask> further) {
+    bool same = seats_of(deployment).size() == further.size() + 1;
+    if (!same) {
+        const auto first = static_cast<std::size_t>(deployment);
+        std::erase_if(seats_, [first](const Seat& seat) { return seat.owner == first; });
+        for (std::size_t k = 0; k < further.size(); ++k) seats_.emplace_back().owner = first;
+    }
+    const std::vector<std::size_t> own = seats_of(deployment);
+    for (std::size_t k = 0; k < own.size(); ++k) {
+        Seat& seat = seats_.at(own[k]);
+        const Ask& part = k == 0 ? ask : further[k - 1];
+        // What a proposal would have held counts no longer where nothing came of it.
+        same = same && seat.asked && seat.ask == part && seat.held == held_by(part) &&
+               seat.target == targets_of(part);
+        const auto place = [](const Ask& a) { return std::tie(a.part, a.gpu_type, a.name_space); };
+        // Room in one budget is none in another.
+        if (!config_.quotas.empty() && place(seat.ask) != place(part)) seat.limit = Gpus{0};
+        seat.ask = part;
+        seat.asked = true;
+        seat.held = held_by(part);
+        seat.target = targets_of(part);
+    }
+    return same && (!due_ || now < *due_) ? Grants{} : review(now);
 }
 
-Permission Arbiter::propose(std::int64_t deployment, Gpus targets) {
-    Seat& seat = seats_.at(static_cast<std::size_t>(deployment));
-    const Gpus held = targets > seat.target ? targets + seat.ask.terminating : targets;
-    if (held > seat.committed()) return settled_ ? Permission::above_limit : Permission::settling;
-    if (targets < seat.target) {
-        Gpus all = targets - seat.target;
+Permission Arbiter::propose(std::int64_t deployment, Gpus targets, std::span<const Gpus> further) {
+    const std::vector<std::size_t> own = seats_of(deployment);
+    if (own.size() != further.size() + 1) return Permission::settling;
+    const auto target_of = [&](std::size_t k) { return k == 0 ? targets : further[k - 1]; };
+    const auto held_with = [](const Seat& seat, Gpus target) {
+        return target > seat.target ? target + seat.ask.terminating : target;
+    };
+    Gpus change{0};
+    for (std::size_t k = 0; k < own.size(); ++k) {
+        const Seat& seat = seats_.at(own[k]);
+        if (held_with(seat, target_of(k)) > seat.committed())
+            return settled_ ? Permission::above_limit : Permission::settling;
+        change = change + target_of(k) - seat.target;
+    }
+    if (change < Gpus{0}) {
+        Gpus all = change;
         for (const Seat& each : seats_) all = all + each.target;
         if (all < config_.least) return Permission::below_least;
     }
-    seat.target = targets;
-    // What was targeted before may still be running, or starting: the next ask tells.
-    seat.held = std::max(seat.held, held);
+    for (std::size_t k = 0; k < own.size(); ++k) {
+        Seat& seat = seats_[own[k]];
+        // What was targeted before may still be running, or starting: the next ask tells.
+        seat.held = std::max(seat.held, held_with(seat, target_of(k)));
+        seat.target = target_of(k);
+    }
     return Permission::granted;
 }
 
@@ -159,7 +199,7 @@ Grants Arbiter::review(TimePoint now) {
     for (const Seat& seat : seats_) before.emplace_back(seat.limit, seat.standing);
     if (!settled_ && !settle(now)) return {};
     note_times(now);
-    Plan wanted = plan(now);
+    Plan wanted = config_.quotas.empty() ? plan(now) : plan_with_quotas(now);
     lower(wanted);
     withdraw_unused(wanted);
     raise(wanted, now);
@@ -260,15 +300,17 @@ void Arbiter::divide(Plan& plan) const {
 
 // What nobody asks for stays where it was; who has most of it gives first.
 void Arbiter::leave_room(Plan& plan) const {
+    Budgets rest = budgets(true);
     std::vector<std::pair<Gpus, std::size_t>> room;
     for (std::size_t i = 0; i < seats_.size(); ++i) {
+        rest.take(i, plan.limit[i]);
         if (seats_[i].limit > plan.limit[i]) room.emplace_back(seats_[i].limit - plan.limit[i], i);
     }
     std::sort(room.begin(), room.end());
     for (const auto& [gpus, i] : room) {
-        const Gpus kept = std::min(gpus, plan.left);
+        const Gpus kept = std::clamp(rest.left(i), Gpus{0}, gpus);
         plan.limit[i] = plan.limit[i] + kept;
-        plan.left = plan.left - kept;
+        rest.take(i, kept);
     }
 }
 
@@ -280,28 +322,27 @@ void Arbiter::lower(const Plan& plan) {
 // What a deployment holds above its limit, such as the surge of an update, is missing from the unused limits
 // of the others. Limits that nobody asks for go first, also for the sake of a deployment that waits.
 void Arbiter::withdraw_unused(Plan& plan) {
-    Gpus lacking = Gpus{0} - config_.most;
-    for (std::size_t i = 0; i < seats_.size(); ++i)
-        lacking = lacking + std::max(plan.limit[i], seats_[i].held);
+    Budgets rest = budgets(true);
+    for (std::size_t i = 0; i < seats_.size(); ++i) rest.take(i, std::max(plan.limit[i], seats_[i].held));
     const auto withdraw = [&](std::size_t i, Gpus kept) {
         Seat& seat = seats_[i];
-        const Gpus unused = seat.limit - std::max({kept, seat.held, minimum(i)});
-        const Gpus taken = std::max(Gpus{0}, std::min(unused, lacking));
+        const Gpus unused = seat.limit - std::max({kept, seat.held, guaranteed(i)});
+        const Gpus taken = std::max(Gpus{0}, std::min(unused, Gpus{0} - rest.left(i)));
         seat.limit = seat.limit - taken;
-        lacking = lacking - taken;
+        rest.take(i, Gpus{0} - taken);
         return taken;
     };
     for (std::size_t i = 0; i < seats_.size(); ++i) {
         const Ask& ask = seats_[i].ask;
         plan.limit[i] = plan.limit[i] - withdraw(i, wanted_of(ask) + ask.terminating);
     }
-    lacking = committed() - config_.most;
+    rest = uncommitted();
     for (std::size_t i = 0; i < seats_.size(); ++i) withdraw(i, Gpus{0});
 }
 
 // Only what is free is given out: to those whose turn it is, then for present needs, then by value.
 void Arbiter::raise(const Plan& plan, TimePoint now) {
-    Gpus free = std::max(config_.most - committed(), Gpus{0});
+    Budgets free = uncommitted();
     std::vector<std::size_t> order;
     for (std::size_t i = 0; i < seats_.size(); ++i) {
         if (plan.limit[i] > seats_[i].limit) order.push_back(i);
@@ -313,12 +354,12 @@ void Arbiter::raise(const Plan& plan, TimePoint now) {
     });
     for (const std::size_t i : order) {
         Seat& seat = seats_[i];
-        const Gpus reach = std::min(plan.limit[i], seat.committed() + free);
+        const Gpus reach = std::min(plan.limit[i], seat.committed() + std::max(free.left(i), Gpus{0}));
         const Gpus draining = std::min(reach, seat.ask.terminating);
         const Gpus next =
             reach == plan.limit[i] ? reach : std::min(reach, draining + usable(seat.ask, reach - draining));
         if (next <= seat.limit) continue;
-        free = free - std::max(next - seat.committed(), Gpus{0});
+        free.take(i, std::max(next - seat.committed(), Gpus{0}));
         seat.limit = next;
         if (std::ranges::count(plan.starving, i) > 0) seat.turn_ends = now + config_.turn;
         seat.waits_since.reset();  // begins anew where it wants more still
@@ -347,7 +388,9 @@ Standing Arbiter::standing(std::size_t i, const Plan& plan) const {
 Grant Arbiter::grant_of(std::size_t i, Gpus before) const {
     const Seat& seat = seats_[i];
     Grant g;
-    g.deployment = static_cast<std::int64_t>(i);
+    g.deployment = static_cast<std::int64_t>(owner(i));
+    g.part = seat.ask.part;
+    g.gpu_type = seat.ask.gpu_type;
     g.limit = seat.limit;
     g.before = before;
     g.wanted = seat.asked ? wanted_of(seat.ask) : config_.minimum[i];
@@ -359,7 +402,10 @@ Grant Arbiter::grant_of(std::size_t i, Gpus before) const {
     g.waits_since = seat.waits_since;
     if (seat.standing != Standing::waiting) return g;
     for (std::size_t k = 0; k < seats_.size(); ++k) {
-        if (seats_[k].held > seats_[k].limit) g.givers.push_back(static_cast<std::int64_t>(k));
+        const auto giver = static_cast<std::int64_t>(owner(k));
+        if (seats_[k].held > seats_[k].limit &&
+            (!seats_[k].owner || std::ranges::count(g.givers, giver) == 0))
+            g.givers.push_back(giver);
     }
     return g;
 }
@@ -383,8 +429,12 @@ Result<Arbiter> Arbiter::load(std::string_view state) {
     Arbiter arbiter{ArbiterConfig{}};
     in(arbiter.config_, arbiter.seats_, arbiter.settles_at_, arbiter.settled_, arbiter.due_);
     const std::size_t n = arbiter.config_.names.size();
-    if (!in.at_end() || n == 0 || arbiter.config_.minimum.size() != n || arbiter.seats_.size() != n)
-        return failure("budget: corrupt state");
+    bool sound = in.at_end() && arbiter.config_.minimum.size() == n && arbiter.seats_.size() >= n;
+    for (std::size_t i = 0; i < arbiter.seats_.size(); ++i) {
+        const Seat& seat = arbiter.seats_[i];
+        sound = sound && (i < n ? !seat.owner : arbiter.owner(i) < n && seat.asked);
+    }
+    if (!sound) return failure("budget: corrupt state");
     return arbiter;
 }
 

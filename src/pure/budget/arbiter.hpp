@@ -15,6 +15,9 @@
 // At the start nobody knows yet what runs: nothing grows until everybody has spoken and `settle` has passed.
 // Then each has what it holds, and an equal part of what is free.
 //
+// With quotas (quotas.hpp), the same holds for each of them (division.hpp). A minimum then ranks first, but
+// may get less, and a deployment with several types of GPU has a seat and a limit for each role or pool.
+//
 // No limit makes a deployment run more than it wants: that is its planner's own clamp.
 //
 // Pure and deterministic: the same calls give the same answers, so that a journal of them can be replayed
@@ -23,12 +26,15 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "budget/ask.hpp"
+#include "budget/division.hpp"
+#include "budget/quotas.hpp"
 #include "core/result.hpp"
 
 namespace dynaplan::budget {
@@ -41,9 +47,11 @@ struct ArbiterConfig {
     Seconds patience{1800.0};
     Seconds turn{600.0};  // also the longest time that a decrease is waited for
     Seconds settle{15.0};
+    Quotas quotas{};
     template <class Archive>
     void archive(Archive& a) {
         a(names, minimum, most, least, patience, turn, settle);
+        a.added(quotas);
     }
 };
 
@@ -68,6 +76,8 @@ struct Grant {
     Standing standing = Standing::satisfied;
     std::optional<TimePoint> waits_since;  // for more than it has
     std::vector<std::int64_t> givers;      // who has still to give back GPUs, while it is waiting
+    std::string part;                      // as in its ask
+    std::string gpu_type;
 };
 using Grants = std::vector<Grant>;
 
@@ -79,16 +89,24 @@ enum class Permission : std::uint8_t {
 };
 std::string_view to_string(Permission);
 
+struct QuotaUse {
+    Quota quota;
+    Gpus held{};
+    Gpus wanted{};
+};
+
 class Arbiter {
 public:
     // Refused with the arithmetic where the minimums do not fit the budget.
     [[nodiscard]] static Result<Arbiter> create(ArbiterConfig);
 
     void start(TimePoint now);
-    // What a deployment now says of itself. Times never decrease.
-    [[nodiscard]] Grants ask(std::int64_t deployment, const Ask&, TimePoint now);
+    // What a deployment now says of itself, or of its first part and the further ones. Times never decrease.
+    [[nodiscard]] Grants ask(std::int64_t deployment, const Ask&, TimePoint now,
+                             std::span<const Ask> further = {});
     // Whether it may set its targets to so many GPUs. A granted one counts from then on.
-    [[nodiscard]] Permission propose(std::int64_t deployment, Gpus targets);
+    [[nodiscard]] Permission propose(std::int64_t deployment, Gpus targets,
+                                     std::span<const Gpus> further = {});
     // Another budget, as the operator now wants it; refused like a wrong one at the start. What is held above
     // a smaller one is asked back.
     [[nodiscard]] Result<Grants> change(Gpus most, Gpus least, TimePoint now);
@@ -105,8 +123,12 @@ public:
     [[nodiscard]] bool settled() const { return settled_; }
 
     [[nodiscard]] const ArbiterConfig& config() const { return config_; }
-    [[nodiscard]] Gpus limit(std::int64_t deployment) const { return at(deployment).limit; }
-    [[nodiscard]] Gpus held(std::int64_t deployment) const { return at(deployment).held; }
+    [[nodiscard]] Gpus limit(std::int64_t deployment) const { return sum(deployment, &Seat::limit); }
+    [[nodiscard]] Gpus held(std::int64_t deployment) const { return sum(deployment, &Seat::held); }
+    // Where each of its parts stands now.
+    [[nodiscard]] Grants parts(std::int64_t deployment) const;
+    // Of the types or the namespaces: those that are listed or in use, by name. Empty if none is listed.
+    [[nodiscard]] std::vector<QuotaUse> use_of(Level) const;
     // What is committed: for each deployment its limit, or what it holds where that is more.
     [[nodiscard]] Gpus committed() const;
 
@@ -128,9 +150,11 @@ private:
         std::optional<TimePoint> gives_since;    // since when it holds more than its limit
         std::optional<TimePoint> excused_until;  // it could not give anything back
         Standing standing = Standing::satisfied;
+        std::optional<std::size_t> owner;  // the deployment of a further part
         template <class Archive>
         void archive(Archive& a) {
             a(ask, asked, limit, held, target, waits_since, turn_ends, gives_since, excused_until, standing);
+            a.added(owner);
         }
         [[nodiscard]] Gpus committed() const { return std::max(limit, held); }
     };
@@ -141,7 +165,18 @@ private:
     };
 
     explicit Arbiter(ArbiterConfig config) : config_{std::move(config)}, seats_(config_.names.size()) {}
-    [[nodiscard]] const Seat& at(std::int64_t i) const { return seats_.at(static_cast<std::size_t>(i)); }
+    [[nodiscard]] std::size_t owner(std::size_t i) const { return seats_[i].owner.value_or(i); }
+    [[nodiscard]] std::vector<std::size_t> seats_of(std::int64_t deployment) const;
+    [[nodiscard]] Gpus sum(std::int64_t deployment, Gpus Seat::*) const;
+    [[nodiscard]] std::vector<Gpus> minimums() const;
+    [[nodiscard]] Gpus guaranteed(std::size_t i) const {
+        return config_.quotas.empty() ? minimum(i) : Gpus{0};
+    }
+    [[nodiscard]] Budgets budgets(bool less_old_pods) const;
+    [[nodiscard]] Budgets uncommitted() const;
+    [[nodiscard]] bool starves_among_peers(std::size_t i, TimePoint now) const;
+    void add_bids(std::size_t i, bool starving, std::vector<Bid>&) const;
+    [[nodiscard]] Plan plan_with_quotas(TimePoint now) const;
     [[nodiscard]] Gpus minimum(std::size_t i) const;
     [[nodiscard]] Gpus rest() const;
     bool settle(TimePoint now);
@@ -159,7 +194,7 @@ private:
     [[nodiscard]] Grant grant_of(std::size_t i, Gpus before) const;
 
     ArbiterConfig config_;
-    std::vector<Seat> seats_;
+    std::vector<Seat> seats_;  // one for each deployment, and then those of further parts
     TimePoint settles_at_{};
     bool settled_ = false;
     std::optional<TimePoint> due_;

@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "core/reasons.hpp"
@@ -22,11 +24,12 @@ struct RoleAsk {
     // The parts of `wanted` that its load needs now and soon. Empty: all.
     std::optional<Replicas> present{};
     std::optional<Replicas> forecast{};
+    Replicas last{1};  // makes up the role's last replica, which no quota takes away
     bool operator==(const RoleAsk&) const = default;
     template <class Archive>
     void archive(Archive& a) {
         a(each, minimum, wanted, running, target);
-        a.added(present, forecast);
+        a.added(present, forecast, last);
     }
 };
 
@@ -41,11 +44,16 @@ struct Ask {
     double value = 0.0;
     bool fixed = false;  // cannot give anything back now: paused, standing by, or only advising
     Gpus terminating{};
+    // A deployment with several types of GPU has one ask for each role or pool, which this names.
+    std::string part{};
+    std::string gpu_type{};  // as the quotas list it; empty if they list none
+    std::string name_space{};
+    std::vector<std::pair<std::string, Gpus>> other_types{};  // that its old pods hold during an update
     bool operator==(const Ask&) const = default;
     template <class Archive>
     void archive(Archive& a) {
         a(role, most, earlier, reason, value, fixed);
-        a.added(terminating);
+        a.added(terminating, part, gpu_type, name_space, other_types);
     }
 };
 

@@ -1,5 +1,6 @@
 #include "budget/call.hpp"
 
+#include <numeric>
 #include <utility>
 
 #include "budget/grant_json.hpp"
@@ -17,16 +18,17 @@ bool names_one(const Arbiter& arbiter, std::int64_t deployment) {
 
 Answer answer(Arbiter& arbiter, const Asked& c, TimePoint at) {
     Answer a;
-    if (names_one(arbiter, c.deployment)) a.grants = arbiter.ask(c.deployment, c.ask, at);
+    if (names_one(arbiter, c.deployment)) a.grants = arbiter.ask(c.deployment, c.ask, at, c.further);
     return a;
 }
 
 Answer answer(Arbiter& arbiter, const Proposed& c, TimePoint at) {
     Answer a;
     if (!names_one(arbiter, c.deployment)) return a;
-    a.permission = arbiter.propose(c.deployment, c.targets);
+    a.permission = arbiter.propose(c.deployment, c.targets, c.further);
     if (a.permission == Permission::granted) return a;
-    append_refusal_json(a.lines.emplace_back(), arbiter.config(), at, c.deployment, c.targets, a.permission,
+    const Gpus targets = std::accumulate(c.further.begin(), c.further.end(), c.targets);
+    append_refusal_json(a.lines.emplace_back(), arbiter.config(), at, c.deployment, targets, a.permission,
                         arbiter.limit(c.deployment));
     return a;
 }

@@ -15,17 +15,21 @@ namespace dynaplan::budget {
 struct Asked {
     std::int64_t deployment = 0;
     Ask ask;
+    std::vector<Ask> further{};
     template <class Archive>
     void archive(Archive& a) {
         a(deployment, ask);
+        a.added(further);
     }
 };
 struct Proposed {
     std::int64_t deployment = 0;
     Gpus targets{};
+    std::vector<Gpus> further{};
     template <class Archive>
     void archive(Archive& a) {
         a(deployment, targets);
+        a.added(further);
     }
 };
 struct Changed {  // max_gpu_budget, min_gpu_budget

@@ -16,6 +16,8 @@ void append_grant_json(std::string& out, const ArbiterConfig& config, TimePoint 
     wire::JsonWriter w{out};
     w.begin_object().member("t", seconds_of(at)).member("effect", "grant");
     w.member("deployment", name_of(config, g.deployment));
+    if (!g.part.empty()) w.member("part", g.part);
+    if (!g.gpu_type.empty()) w.member("gpu_type", g.gpu_type);
     w.member("limit", g.limit.count()).member("before", g.before.count());
     w.member("wanted", g.wanted.count()).member("held", g.held.count()).member("free", g.free.count());
     w.member("reason", to_string(g.reason)).member("value_per_gpu", g.value);

@@ -84,13 +84,14 @@ Result<void> BudgetPlayer::take_state(std::string_view state, std::size_t offset
     if (difference_) return {};
     const bool comparable =
         !std::exchange(other_rules_, budget::Arbiter::has_other_rules(state)) && !other_rules_;
-    if (arbiter_ && comparable && arbiter_->save() != state) {
+    auto loaded = budget::Arbiter::load(state);
+    if (!loaded) return failure(at_offset(offset) + loaded.error().message);
+    // An earlier release may have stored fewer fields.
+    if (arbiter_ && comparable && arbiter_->save() != loaded->save()) {
         difference_ = Difference{offset, at_, "a checkpoint with a different state",
                                  "the state after replaying the calls"};
         return {};
     }
-    auto loaded = budget::Arbiter::load(state);
-    if (!loaded) return failure(at_offset(offset) + loaded.error().message);
     arbiter_.emplace(std::move(*loaded));
     lines_.clear();
     next_line_ = 0;
