@@ -790,6 +790,8 @@ components:
               description: >-
                 GPUs that no deployment holds or has within its limit. Negative while the deployments exceed the budget.
                 Without `max_gpu_budget`, it is null.
+            gpu_types: {$ref: '#/components/schemas/GpuShares'}
+            namespaces: {$ref: '#/components/schemas/GpuShares'}
             journal: {type: string, description: "`ok`, or why the arbiter's journal cannot be written."}
         deployments:
           type: array
@@ -819,10 +821,25 @@ components:
         limit: {type: integer, minimum: 0, nullable: true, description: The GPUs that it may use. Null until the budget is settled.}
         held: {type: integer, minimum: 0, description: The GPUs of its running or ordered replicas.}
         wanted: {type: integer, minimum: 0, nullable: true, description: The GPUs that it asks for. Null before its first tick.}
+        parts: {$ref: '#/components/schemas/GpuShares'}
         grant:
           nullable: true
           description: The last change of its limit or standing; null before the first.
           allOf: [{$ref: '#/components/schemas/Grant'}]
+    GpuShares:
+      type: array
+      description: The GPUs of each type, namespace, or part of a deployment. Absent without budgets by type or by namespace.
+      items:
+        type: object
+        additionalProperties: false
+        required: [name, limit, held, wanted]
+        properties:
+          name: {type: string, description: "A part is a role or a pool, or has an empty name if the deployment has one type."}
+          gpu_type: {type: string, description: "Of a part: its entry of `gpu_budgets`, or `*`."}
+          weight: {type: number, description: Of a namespace.}
+          limit: {type: integer, minimum: 0, nullable: true}
+          held: {type: integer, minimum: 0}
+          wanted: {type: integer, minimum: 0}
     Grant:
       type: object
       description: A line of the arbiter's journal. Counts are GPUs at the time `t`.
@@ -841,6 +858,8 @@ components:
         value_per_gpu: {type: number, description: "The requests per second that a GPU serves, times the deployment's `weight`."}
         standing: {type: string, enum: [satisfied, waiting, outranked]}
         waits_since: {type: number, nullable: true, description: "Since when it has wanted more than its limit, in the same clock as `t`."}
+        part: {type: string, description: "The role or pool, if the deployment has several types of GPU."}
+        gpu_type: {type: string}
         givers: {type: array, items: {type: string}, description: The deployments that must release GPUs while it is `waiting`.}
     ConfigUpdate:
       type: object

@@ -13,7 +13,7 @@ app_config_src = files(
 app_config_units = custom_target(command: unify, output: units.format('app_config').split(),
   input: app_config_src)
 app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, schedule_dep, json_dep, yaml_dep])
-app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep, schedule_dep])
+app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep, schedule_dep, budget_dep.partial_dependency(links: true)])
 
 app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, usage_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
   runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
@@ -27,7 +27,7 @@ app_serve_src = files(
   'adapters/kube/kube_facts.cpp', 'adapters/kube/own_pods.cpp', 'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp',
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
-  'watch/pool_metrics.cpp', 'watch/usage_metrics.cpp',
+  'watch/pool_metrics.cpp', 'watch/quota_metrics.cpp', 'watch/usage_metrics.cpp',
   'usage/ledger_file.cpp', 'usage/stored_usage.cpp', 'usage/usage_meter.cpp', 'usage/usage_rates.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp', 'serve/deployment_reloader.cpp',

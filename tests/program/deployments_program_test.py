@@ -81,6 +81,26 @@ class SeveralDeployments(LiveCase):
             self.assertEqual(verified.returncode, 0, name + verified.stderr.decode())
             self.assertGreater(json.loads(verified.stdout)["summary"]["effects_verified"], 0, name)
 
+    def test_wrong_budgets_by_type_or_namespace_are_named(self) -> None:
+        for settings, code, message in (
+                ({"gpu_budgets": [16]}, 2, "gpu_budgets: must be a map, such as"),
+                ({"gpu_budgets": {"H100": -1}}, 2, "gpu_budgets.H100: must be"),
+                ({"gpu_budgets": {"H100": 4, "h100": 8}}, 2, "gpu_budgets.h100: is given twice"),
+                ({"gpu_budgets": {"-": 4}}, 2, "must name a type of GPU"),
+                ({"gpu_budgets": {"H100": 4}, "gpu_type": "H10"}, 0, "gpu_type: matches no entry of gpu_budgets"),
+                ({"gpu_budgets": {"H100": 4}, "deployments": None}, 2, "gpu_budgets: needs deployments"),
+                ({"deployments": [{"name": "a", "gpu_budgets": {}}]}, 2, "set it at the top level"),
+                ({"namespace_budgets": {"a": 8}}, 2, "namespace_budgets.a: must be a map"),
+                ({"namespace_budgets": {"a": {"gpus": 8}}}, 2, "a namespace has max_gpus and weight"),
+                ({"namespace_budgets": {"a": {"weight": 0}}}, 2, "namespace_budgets.a.weight: must be"),
+                ({"namespace_budgets": {"Team A": {}}}, 2, "must name a Kubernetes namespace")):
+            with self.subTest(message):
+                config = {key: value for key, value in (json.loads(self.config().read_text()) | settings).items() if value}
+                checked = subprocess.run([self.dynaplan, "config", "check", "--config", json.dumps(config)],
+                                         capture_output=True, text=True, timeout=BOUND_S)
+                self.assertIn(message, checked.stdout + checked.stderr)
+                self.assertEqual(checked.returncode, code)
+
     def test_the_root_and_each_deployment_answer(self) -> None:
         planner = self.both()
         self.assertEqual(planner.call("GET", "/healthz")[0], 200)

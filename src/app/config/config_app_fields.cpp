@@ -54,6 +54,9 @@ std::vector<AppField> deployment_rows() {
                                               "Overrides price for prefill replicas."),
         row<&C::price, &PriceConfig::prepaid>(
             "", "prepaid", {}, "The GPUs are paid for anyway, so freeing them saves no money."),
+        row<&C::gpu_type>("", "gpu_type", {},
+                          "Type of the GPUs, for gpu_budgets. null: as the pods select or claim it."),
+        row<&C::prefill_gpu_type>("", "prefill_gpu_type", {}, "Overrides gpu_type for prefill replicas."),
         row<&C::deployment, &D::log_dir>("", "log_dir", {}, "Accepted and ignored, as in Dynamo."),
         row<&C::deployment, &D::load_metric_samples>(
             "", "load_metric_samples", {.minimum = 0, .maximum = 1e9}, "Accepted and ignored, as in Dynamo."),

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "app/config/config_value.hpp"
+#include "app/config/config_words.hpp"
 #include "app/config/config_workloads.hpp"
 #include "core/fields/config_field.hpp"
 
@@ -55,9 +56,94 @@ DeploymentEntry entry_of(Node node, const std::string& place, std::vector<Placed
         if (!value) problem("deployments: " + entry.name + ": weight: must be a number above 0");
         if (value) entry.weight = std::get<double>(*value);
     }
+    for (const char* field : {"gpu_budgets", "namespace_budgets"}) {
+        if (take(node, field))
+            problem("deployments: " + entry.name + ": " + field +
+                    ": applies to all deployments; set it at the top level");
+    }
     entry.own = Document{place, std::move(node)};
     return entry;
 }
+
+// Takes `gpu_budgets` and `namespace_budgets` out of a document.
+class QuotaReader {
+public:
+    QuotaReader(Document& document, std::vector<PlacedProblem>& problems)
+        : document_{document}, problems_{problems} {}
+
+    budget::Quotas read() {
+        budget::Quotas quotas{read_map("gpu_budgets", true), read_map("namespace_budgets", false)};
+        Node& root = document_.root;
+        if (quotas.empty() || std::ranges::count(root.keys, "max_gpu_budget") > 0) return quotas;
+        // The usual default would undercut the quotas.
+        std::int64_t total = quotas.types.empty() ? -1 : 0;
+        for (const budget::Quota& type : quotas.types) total += type.most.value_or(Gpus{0}).count();
+        root.keys.emplace_back("max_gpu_budget");
+        root.items.emplace_back().scalar = total;
+        return quotas;
+    }
+
+private:
+    static constexpr double largest = 1e6;  // keeps sums far from overflow
+
+    void problem(const Node& node, const std::string& where, const std::string& what) {
+        problems_.push_back({document_.place, node.line, printable(where) + ": " + what});
+    }
+
+    std::vector<budget::Quota> read_map(const std::string& field, bool types) {
+        const Node map = take(document_.root, field).value_or(Node{});
+        if (const auto again = take(document_.root, field)) problem(*again, field, "is given twice");
+        if (map.kind == Kind::list || map.scalar != FieldValue{})
+            problem(map, field,
+                    types ? "must be a map, such as {H100: 16, L4: 40}"
+                          : "must be a map, such as {team-a: {max_gpus: 8, weight: 2}}");
+        std::vector<budget::Quota> quotas;
+        std::set<std::string> seen;
+        for (std::size_t i = 0; i < map.keys.size(); ++i) {
+            const std::string& name = map.keys[i];
+            const std::string where = (field + '.').append(name);
+            const Node& item = map.items[i];
+            const bool is_type =
+                budget::type_words(name) != " " && name.size() <= name_max && printable(name) == name;
+            if (name != budget::any_other && !(types ? is_type : is_name(name)))
+                problem(item, where,
+                        types ? R"(must name a type of GPU, such as H100, or be "*")"
+                              : R"(must name a Kubernetes namespace, or be "*")");
+            if (!seen.insert(types ? budget::type_words(name) : name).second)
+                problem(item, where, "is given twice");
+            quotas.push_back(types ? budget::Quota{name, read_gpus(item, where)}
+                                   : read_namespace(name, item, where));
+        }
+        return quotas;
+    }
+
+    Gpus read_gpus(const Node& node, const std::string& where) {
+        const auto value =
+            parse_single({.type = FieldType::integer, .minimum = 0.0, .maximum = largest}, node);
+        if (!value) problem(node, where, value.error().message);
+        return Gpus{value ? std::get<std::int64_t>(*value) : 0};
+    }
+
+    budget::Quota read_namespace(const std::string& name, Node map, const std::string& where) {
+        budget::Quota quota{name};
+        if (map.kind != Kind::map) problem(map, where, "must be a map, such as {max_gpus: 8, weight: 2}");
+        if (const auto most = take(map, "max_gpus")) quota.most = read_gpus(*most, where + ".max_gpus");
+        if (const auto weight = take(map, "weight")) {
+            const auto value = parse_single(
+                {.type = FieldType::number, .minimum = 0.0, .above_minimum = true, .maximum = largest},
+                *weight);
+            if (!value) problem(*weight, where + ".weight", value.error().message);
+            if (value) quota.weight = std::get<double>(*value);
+        }
+        for (std::size_t i = 0; i < map.keys.size(); ++i)
+            problem(map.items[i], where + '.' + map.keys[i],
+                    "is unknown or given twice; a namespace has max_gpus and weight");
+        return quota;
+    }
+
+    Document& document_;
+    std::vector<PlacedProblem>& problems_;
+};
 
 void add_new(const std::vector<std::string>& from, std::vector<std::string>& to) {
     for (const std::string& line : from) {
@@ -106,6 +192,7 @@ void check_places(const std::vector<LoadedConfig>& list, std::vector<std::string
 // What the budget cannot be kept without: each replica's GPUs, and room for all minimums.
 void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string>& problems) {
     const std::int64_t budget = list.front().share->most_gpus;
+    const auto& quotas = list.front().share->quotas;
     std::int64_t all = 0;
     std::string arithmetic;
     for (const LoadedConfig& one : list) {
@@ -113,7 +200,9 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
         const std::string& name = one.share->name;
         const bool from_workloads = one.config.deployment.environment == DeployedBy::kubernetes;
         for (const Role role : all_roles) {
-            if (budget < 0 || !has_role(c.mode, role) || knows_gpus(c, role) || from_workloads) continue;
+            if ((budget < 0 && quotas.empty()) || !has_role(c.mode, role) || knows_gpus(c, role) ||
+                from_workloads)
+                continue;
             problems.push_back("deployments: " + name + ": " + std::string{to_string(role)} +
                                "_engine_num_gpu: is required when deployments share a budget");
         }
@@ -121,7 +210,8 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
         all += least;
         arithmetic += (arithmetic.empty() ? "" : " + ") + std::to_string(least) + " (" + name + ")";
     }
-    if (budget >= 0 && all > budget) {
+    // Among namespaces, a minimum gets only what the share allows.
+    if (budget >= 0 && all > budget && quotas.namespaces.empty()) {
         problems.push_back("max_gpu_budget: deployment minimums exceed the GPU budget: " + arithmetic +
                            " = " + std::to_string(all) + " GPUs, budget " + std::to_string(budget));
     }
@@ -156,6 +246,7 @@ std::int64_t minimum_gpus(const LoadedConfig& loaded) {
         return found != loaded.workload_gpus.end() ? std::optional{found->second} : std::nullopt;
     };
     const PlannerConfig& c = loaded.config.planner;
+    if (c.measure_only) return 0;
     std::vector<PoolConfig> pools = c.pools;
     for (PoolConfig& pool : pools) pool.gpus = pool.gpus ? pool.gpus : told(pool.name);
     constexpr double most = 1e15;  // keeps sums far from overflow
@@ -194,6 +285,7 @@ SplitDocument split_document(Document document, std::vector<PlacedProblem>& prob
     } else if (list) {
         problems.push_back({place, list->line, "deployments: must be a list of 1 to 1000 deployments"});
     }
+    split.quotas = QuotaReader{document, problems}.read();
     split.common = std::move(document);
     return split;
 }

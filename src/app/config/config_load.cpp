@@ -40,6 +40,9 @@ public:
             place_ = document->place;
             const SplitDocument split = split_document(std::move(*document), gathered_.problems);
             gather_document(split.common, request_.allow_unknown, gathered_);
+            if (split.entries.empty() && !split.quotas.empty() && !discovers())
+                problem(split.quotas.types.empty() ? "namespace_budgets" : "gpu_budgets",
+                        "needs deployments; list the model there, even if it is the only one");
             if (!split.entries.empty() && !take_entry(split)) return finish();
         }
         gather_overrides(request_.overrides, gathered_);
@@ -53,6 +56,7 @@ public:
         add_workload_targets(out_.config);
         check_rest();
         warn();
+        warn_gpu_types();
         finish();
     }
 
@@ -60,6 +64,25 @@ private:
     [[nodiscard]] const Setting* find(const std::string& path) const { return gathered_.find(path); }
     void problem(const std::string& path, const std::string& message) {
         gathered_.refuse(path, message, place_);
+    }
+
+    [[nodiscard]] bool discovers() const {
+        const std::string field = "kubernetes.discover_namespaces";
+        return gathered_.has_items(field) ||
+               std::ranges::count(request_.overrides, field, &Override::field) > 0;
+    }
+
+    void warn_gpu_types() {
+        const budget::Quotas quotas = out_.share ? out_.share->quotas : budget::Quotas{};
+        const auto check = [&](const std::string& field, const std::optional<std::string>& type) {
+            if (type && budget::listed_type(quotas, *type) == budget::any_other &&
+                (out_.share || !discovers()))
+                say(field, "matches no entry of gpu_budgets; add one, or correct the type");
+        };
+        check("gpu_type", out_.config.gpu_type);
+        check("prefill_gpu_type", out_.config.prefill_gpu_type);
+        for (const PoolPlace& pool : out_.config.pools)
+            check("pools." + pool.name + ".gpu_type", pool.gpu_type);
     }
 
     // What the deployment that is meant overrides. False where none is.
@@ -81,6 +104,10 @@ private:
         share.among = static_cast<std::int64_t>(split.entries.size());
         share.weight = entry->weight;
         share.least_gpus = split.least_gpus;
+        share.quotas = split.quotas;
+        // Teams set their own minimums and add their own models, which must not raise their share.
+        if (share.quotas.namespaces.empty() && discovers())
+            share.quotas.namespaces.push_back({std::string{budget::any_other}});
         share.most_gpus = PlannerConfig{}.max_gpu_budget;
         if (const Setting* most = find("max_gpu_budget"))
             share.most_gpus = std::get<std::int64_t>(most->value);

@@ -23,6 +23,7 @@ const std::vector<FieldOf<PoolPlace>>& place_rows() {
         row_of<P, &P::component>("", "component", {},
                                  "Component of the Dynamo graph. With discovery through etcd or files, where "
                                  "the workers register."),
+        row_of<P, &P::gpu_type>("", "gpu_type", {}, "Overrides the deployment's gpu_type."),
         row_of<P, &P::prepaid>("", "prepaid", {}, "Its GPUs are paid for anyway."),
         row_of<P, &P::capabilities, &C::max_num_seqs>("capabilities", "max_num_seqs",
                                                       {.unit = "requests", .minimum = 1},

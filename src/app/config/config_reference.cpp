@@ -197,6 +197,12 @@ std::string config_reference() {
             "| `weight` | number, above 0 | `1` | Relative cost of a request that misses its targets. |\n"
             "| any other | | | Any top-level field except `http`, `log` and ports. Here, `max_gpu_budget` "
             "limits this deployment only. |\n");
+    chapter("gpu_budgets:",
+            "The GPUs of [each type](../guides/shared-gpus.md#budgets-by-gpu-type) that all deployments "
+            "share, such as `{H100: 16, L4: 40}`.\n");
+    chapter("namespace_budgets:",
+            "The [limit and weight](../guides/shared-gpus.md#budgets-by-namespace) of each Kubernetes "
+            "namespace, such as `{team-a: {max_gpus: 8, weight: 2}}`.\n");
     chapter("Fields of Dynamo's planner", dynamo);
     chapter("Rule switches of the classic policy", classic);
     chapter("Unsupported fields", later_table());

@@ -162,6 +162,17 @@ std::string config_schema() {
               {"exclusiveMinimum", 0},
               {"default", 1},
               {"description", "Relative cost of a request that misses its targets."}}}}}}}};
+    root["properties"].update(Json::parse(R"({
+        "gpu_budgets": {
+            "type": ["object", "null"],
+            "description": "GPUs of each type that all deployments share.",
+            "additionalProperties": {"type": "integer", "minimum": 0}},
+        "namespace_budgets": {
+            "type": ["object", "null"],
+            "description": "The GPU limit and the weight of each Kubernetes namespace.",
+            "additionalProperties": {"type": "object", "additionalProperties": false, "properties": {
+                "max_gpus": {"type": "integer", "minimum": 0},
+                "weight": {"type": "number", "exclusiveMinimum": 0, "default": 1}}}}})"));
     return root.dump(2) + "\n";
 }
 

@@ -29,6 +29,7 @@ void set_budget(std::vector<LoadedConfig>& list, const DeploymentShare& from) {
         if (!one.share) continue;
         one.share->most_gpus = from.most_gpus;
         one.share->least_gpus = from.least_gpus;
+        one.share->quotas = from.quotas;
     }
 }
 

@@ -8,7 +8,9 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "app/serve/operator_routes.hpp"
+#include "budget/grant_json.hpp"
 #include "observe/report_page.hpp"
+#include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
 
 namespace dynaplan::app {
@@ -163,6 +165,7 @@ void DeploymentRoutes::list(net::Reply reply) const {
     w.member("settled", arbiter.settled());
     w.member_or_null("free", gpus(arbiter.config().most) ? gpus(arbiter.config().most - arbiter.committed())
                                                          : std::nullopt);
+    budget::write_quotas(w, arbiter);
     const port::JournalState journal = seats_.journal().state();
     w.member("journal", journal.degraded ? journal.reason : "ok").end_object();
     w.key("deployments").begin_array();
@@ -170,15 +173,14 @@ void DeploymentRoutes::list(net::Reply reply) const {
         ServedDeployment& d = *deployment;
         const std::size_t i = seats_.seat_of(d.name()).value();
         const auto number = static_cast<std::int64_t>(i);
-        const budget::Ask* ask = budget_.ask(i);
         w.begin_object().member("name", d.name());
         w.member("url", std::string{below} + d.name());
         write_missing(w, d.service());
         w.member("leader", d.service().leading());
         w.member_or_null("limit", arbiter.settled() ? gpus(arbiter.limit(number)) : std::nullopt);
         w.member("held", arbiter.held(number).count());
-        w.member_or_null("wanted",
-                         ask != nullptr ? std::optional{budget::wanted_of(*ask).count()} : std::nullopt);
+        w.member_or_null("wanted", wire::count_of(budget_.wanted(i)));
+        budget::write_parts(w, arbiter, number);
         w.key("grant");
         if (budget_.last_grant(i).empty()) {
             w.null();
@@ -218,12 +220,10 @@ void DeploymentRoutes::metrics(net::Reply reply) {
     for (const auto& d : deployments_) {
         const std::size_t i = seats_.seat_of(d->name()).value();
         const auto number = static_cast<std::int64_t>(i);
-        const budget::Ask* ask = budget_.ask(i);
         values->add_budget(
             d->name(),
             {budget_.arbiter().settled() ? std::optional{budget_.arbiter().limit(number)} : std::nullopt,
-             budget_.arbiter().held(number),
-             ask != nullptr ? std::optional{budget::wanted_of(*ask)} : std::nullopt});
+             budget_.arbiter().held(number), budget_.wanted(i)});
     }
     values->add_arbiter(budget_, refused_.size(), config_problem_("").empty());
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));

@@ -17,6 +17,7 @@ namespace dynaplan::app {
 namespace {
 
 constexpr std::chrono::milliseconds journal_stop_bound{500};
+constexpr std::chrono::seconds announce_interval{5};
 
 // A journal of a budget is known by how this begins (replay/budget_player.hpp).
 std::string header_of(const budget::ArbiterConfig& config) {
@@ -34,15 +35,38 @@ void log_budget(const runtime::GpuBudgets& budgets) {
     spdlog::info("shared GPU budget set to {}", budgets.max < 0 ? "unlimited" : std::to_string(budgets.max));
 }
 
-budget::ArbiterConfig config_of(const std::vector<LoadedConfig>& list) {
-    budget::ArbiterConfig config;
+// An empty list keeps the budgets of `config`.
+budget::ArbiterConfig config_of(const std::vector<LoadedConfig>& list, budget::ArbiterConfig config) {
+    config.names.clear();
+    config.minimum.clear();
     for (const LoadedConfig& one : list) {
         config.names.push_back(one.share->name);
         config.minimum.emplace_back(minimum_gpus(one));
         config.most = Gpus{one.share->most_gpus};
         config.least = Gpus{one.share->least_gpus};
+        config.quotas = one.share->quotas;
     }
     return config;
+}
+
+// A setting overrides what the pods say.
+wire::GpuTypes gpu_types_of(ServedDeployment* deployment, const runtime::BudgetScope& scope) {
+    const AppConfig& config = deployment->config();
+    const Role role = scope.role.value_or(Role::decode);
+    const std::string pool =
+        scope.pool ? deployment->service().planner().config().pools[*scope.pool].name : "";
+    std::optional<std::string> type = config.gpu_type;
+    if (role == Role::prefill && config.prefill_gpu_type) type = config.prefill_gpu_type;
+    for (const PoolPlace& place : config.pools) {
+        if (place.name == pool && place.gpu_type) type = place.gpu_type;
+    }
+    if (type || deployment->kubernetes() == nullptr) return {type.value_or(""), {}};
+    return deployment->kubernetes()->fleet().gpu_types(role, pool);
+}
+
+std::string budget_namespace(ServedDeployment& deployment) {
+    if (deployment.kubernetes() != nullptr) return deployment.kubernetes()->fleet().address().name_space;
+    return deployment.config().kubernetes.name_space.value_or("default");
 }
 
 }  // namespace
@@ -57,6 +81,12 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
         if (served == deployments_.end()) continue;
         members.back().service = &(*served)->service();
         members.back().set_candidate = std::bind_front(&ServedDeployment::set_candidate, served->get());
+        members.back().name_space = budget_namespace(**served);
+        members.back().gpu_types = std::bind_front(gpu_types_of, served->get());
+        (*served)->budget_warnings = [this, name = one.share->name] {
+            const std::optional<std::size_t> number = seat_of(name);
+            return number ? shared_->warnings(*number) : std::vector<std::string>{};
+        };
         (*served)->api().control().share_budget();
         (*served)->on_change = [this, seat] { look(seat); };
     }
@@ -65,7 +95,7 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
 
 Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
     first_ = loaded.list.front();
-    auto arbiter = budget::Arbiter::create(config_of(loaded.list));
+    auto arbiter = budget::Arbiter::create(config_of(loaded.list, config_of({first_}, {})));
     if (!arbiter) return tl::unexpected{arbiter.error()};
     runtime::SharedBudget::Parts parts{
         clock_, [this](std::function<void()> task) { boost::asio::post(io_, std::move(task)); },
@@ -73,20 +103,20 @@ Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
             if (folder_) folder_->append_call(call.at, budget::bytes_of(call), lines);
         }};
     shared_.emplace(std::move(*arbiter), connect(loaded.list), std::move(parts));
+    announcer_.emplace(io_, announce_interval, [this] { announce_problems(); });
     arm();
     return open_journal();
 }
 
 void ServeBudget::reconfigure(const std::vector<LoadedConfig>& list) {
     const runtime::GpuBudgets before = budgets();
-    seat(list, config_of(list));
+    seat(list, config_of(list, shared_->arbiter().config()));
     if (const runtime::GpuBudgets now = budgets(); now.min != before.min || now.max != before.max)
         log_budget(now);
 }
 
 void ServeBudget::follow(const std::vector<LoadedConfig>& list) {
-    if (list.empty()) return;  // the last seat stays, without a planner
-    budget::ArbiterConfig config = config_of(list);
+    budget::ArbiterConfig config = config_of(list, shared_->arbiter().config());
     config.most = shared_->arbiter().config().most;
     config.least = shared_->arbiter().config().least;
     seat(list, std::move(config));
@@ -95,7 +125,9 @@ void ServeBudget::follow(const std::vector<LoadedConfig>& list) {
 void ServeBudget::seat(const std::vector<LoadedConfig>& list, budget::ArbiterConfig config) {
     const budget::ArbiterConfig& now = shared_->arbiter().config();
     if (config.most < Gpus{0}) config.most = budget::unlimited_gpus;
-    const bool regroups = config.names != now.names || config.minimum != now.minimum;
+    const bool regroups =
+        config.names != now.names || config.minimum != now.minimum || config.quotas != now.quotas;
+    if (config.quotas != now.quotas) spdlog::info("applying the new gpu_budgets and namespace_budgets");
     if (!regroups && (config.most != now.most || config.least != now.least)) {
         if (const auto changed = shared_->change(config.most, config.least); !changed)
             spdlog::error("{}; keeping previous budget", changed.error().message);
@@ -114,6 +146,7 @@ void ServeBudget::seat(const std::vector<LoadedConfig>& list, budget::ArbiterCon
     }
     shared_->set_members(connect(list));
     if (regroups) shared_->review();
+    std::erase_if(announced_, [this](const auto& entry) { return !seat_of(entry.first); });
     arm();
 }
 
@@ -155,6 +188,22 @@ void ServeBudget::look(std::size_t deployment) {
     if (!stopping_ && shared_->look(deployment)) arm();
 }
 
+void ServeBudget::announce_problems() {
+    if (stopping_ || !shared_->arbiter().settled()) return;
+    for (const auto& deployment : deployments_) {
+        const std::optional<std::size_t> number = seat_of(deployment->name());
+        if (!number || !deployment->service().leading()) continue;
+        const std::vector<std::string> problems = shared_->problems(*number);
+        const std::vector<std::string> before = std::exchange(announced_[deployment->name()], problems);
+        for (const std::string& problem : problems) {
+            if (std::ranges::count(before, problem) > 0) continue;
+            spdlog::warn("{}: {}", deployment->name(), problem);
+            if (LiveKubernetes* kubernetes = deployment->kubernetes())
+                kubernetes->announce("GpuBudget", true, problem);
+        }
+    }
+}
+
 runtime::GpuBudgets ServeBudget::budgets() const {
     const budget::ArbiterConfig& now = shared_->arbiter().config();
     return {now.least.count(), now.most >= budget::unlimited_gpus ? -1 : now.most.count()};
@@ -186,6 +235,7 @@ void ServeBudget::arm() {
 
 void ServeBudget::quiet() {
     stopping_ = true;
+    announcer_.reset();
     wake_.cancel();
 }
 

@@ -3,6 +3,7 @@
 // The loop's thread. A deployment is started after it was given its seat, and destroyed after it has lost it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -46,6 +47,7 @@ private:
     std::vector<runtime::SharedBudget::Member> connect(const std::vector<LoadedConfig>&);
     void seat(const std::vector<LoadedConfig>&, budget::ArbiterConfig);
     Result<void> open_journal();
+    void announce_problems();
     void arm();
 
     boost::asio::io_context& io_;
@@ -57,6 +59,8 @@ private:
     std::unique_ptr<observe::JournalFolder> folder_;
     boost::asio::steady_timer wake_;
     std::optional<TimePoint> armed_;
+    std::map<std::string, std::vector<std::string>> announced_;  // by deployment
+    std::optional<traffic::Ticker> announcer_;
     bool stopping_ = false;
 };
 

@@ -6,6 +6,7 @@
 #include "app/watch/dynamo_metrics.hpp"
 #include "app/watch/outcome_metrics.hpp"
 #include "app/watch/pool_metrics.hpp"
+#include "app/watch/quota_metrics.hpp"
 #include "app/watch/sizing_metrics.hpp"
 #include "app/watch/usage_metrics.hpp"
 #include "observe/exposition.hpp"
@@ -240,10 +241,10 @@ void add_roles(Exposition& out, const runtime::Service& service) {
     if (planner.config().enable_throughput_scaling)
         out.sample(plan::forecast_span(planner.config(), planner.planned_startup()).count());
     const std::vector<Hold> holds = service.holds();
-    out.gauge("dynaplan_maximum_replicas", "Configured maximum replicas, if the role has one.");
+    out.gauge("dynaplan_maximum_replicas", "Maximum replicas, as configured or scheduled.");
     for (const Role role : all_roles) {
         const PlannerConfig& config = service.planner().config();
-        if (const auto most = config.maximum(role); most && has_role(config.mode, role))
+        if (const auto most = planner.maximum(role); most && has_role(config.mode, role))
             out.sample(number(most->count()), {{"role", to_string(role)}});
     }
     out.gauge("dynaplan_scheduled_replicas", "Replicas that a schedule asks for, while one applies.");
@@ -368,6 +369,7 @@ void Metrics::add_arbiter(const runtime::SharedBudget& budget, std::size_t refus
     add_config_state(out_, config_in_force);
     out_.gauge("dynaplan_deployments_refused", "Entries of deployments that are not in force.");
     out_.sample(static_cast<double>(refused_deployments));
+    add_quota_metrics(out_, budget.arbiter());
     out_.counter("dynaplan_shared_budget_refused_total",
                  "Proposals rejected by the shared budget, by reason.");
     for (const auto& [reason, n] : budget.refused()) out_.sample(number(n), {{"reason", reason}});

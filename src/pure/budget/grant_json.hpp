@@ -4,6 +4,7 @@
 #include <string>
 
 #include "budget/arbiter.hpp"
+#include "wire/base/json_writer.hpp"
 
 namespace dynaplan::budget {
 
@@ -14,5 +15,10 @@ void append_grant_json(std::string& out, const ArbiterConfig&, TimePoint at, con
 // {"t":12.5,"effect":"refused","deployment":"chat","targets":20,"reason":"above_limit","limit":12}
 void append_refusal_json(std::string& out, const ArbiterConfig&, TimePoint at, std::int64_t deployment,
                          Gpus targets, Permission, Gpus limit);
+
+// Add members to an open object: `gpu_types` and `namespaces`, and a deployment's `parts`. Nothing without
+// quotas.
+void write_quotas(wire::JsonWriter&, const Arbiter&);
+void write_parts(wire::JsonWriter&, const Arbiter&, std::int64_t deployment);
 
 }  // namespace dynaplan::budget

@@ -6,3 +6,6 @@ runtime_test_units = custom_target(command: unify, output: units.format('runtime
 runtime_test = executable('runtime_test', runtime_test_units, include_directories: include_directories('..'),
   dependencies: [runtime_dep, json_dep, test_dep])
 test('runtime', runtime_test, suite: 'unit')
+
+quotas_test = executable('quotas_test', 'shared_quotas_test.cpp', dependencies: [runtime_dep, json_dep, test_dep])
+test('quotas', quotas_test, suite: 'unit')

@@ -180,6 +180,7 @@ TEST_CASE("entry: each problem names its field") {
                {"end", "2030-03-01T10:00+01:00"}},
               "end: must be after"},
              {{{"min_endpoint", none}}, ": needs min_endpoint"},
+             {{{"min_endpoint", "2"}, {"max_endpoint", "1"}}, "max_endpoint: is below the minimum of 2"},
              {{{"requests_per_second", "0"}}, "requests_per_second: must be above 0"},
              {{{"min_endpoint", "5"}}, "min_endpoint: needs 10 GPUs, and max_gpu_budget is 8"}}) {
         const std::string found = problems(changes);
@@ -188,6 +189,9 @@ TEST_CASE("entry: each problem names its field") {
     }
     PlannerConfig config;
     config.decode_max_endpoint = 2;
+    CHECK(problems({{"min_endpoint", none}, {"max_endpoint", "1"}}, config).empty());
+    CHECK(problems({{"decode_max_endpoint", "3"}}, config)
+              .starts_with("decode_max_endpoint: is above the maximum of 2"));
     CHECK(problems({{"decode_min_endpoint", "3"}}, config)
               .starts_with("decode_min_endpoint: is above the maximum of 2"));
     config.mode = Mode::decode;

@@ -63,6 +63,46 @@ TEST_CASE("pod table: a pod holds its GPUs from the time it has a node until it 
     CHECK(rig.held() == 3);
 }
 
+TEST_CASE("pod table: the type of GPU comes from the template, the node selector or the affinity") {
+    InventoryRig rig;
+    rig.pods[0]["spec"]["nodeSelector"] = {{"cloud.google.com/gke-accelerator", "nvidia-l4"},
+                                           {"node.kubernetes.io/instance-type", "g2"}};
+    rig.read();
+    CHECK(rig.inventory.gpu_types().next == "nvidia-l4");
+    for (const std::size_t i : {1U, 2U}) {
+        rig.pods[i]["spec"]["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+                ["nodeSelectorTerms"][0]["matchExpressions"][0] = {{"key", "nvidia.com/gpu.product"},
+                                                                   {"operator", i == 1 ? "In" : "NotIn"},
+                                                                   {"values", {"A100", "H100"}}};
+    }
+    rig.pool.gpu_type = "H200";
+    rig.read();
+    CHECK(rig.inventory.gpu_types().next == "H200");
+    CHECK((rig.inventory.gpu_types().held ==
+           std::map<std::string, Gpus>{{"nvidia-l4", Gpus{1}}, {"A100|H100", Gpus{1}}}));
+}
+
+TEST_CASE("pod table: the type of a claim is kept while there are no pods") {
+    const std::string product = "device.attributes['gpu.nvidia.com'].productName";
+    for (const auto& [expression, type] : std::map<std::string, std::string>{
+             {product + " == 'NVIDIA H100' && device.driver == 'x'", "NVIDIA H100"},
+             {product + R"( in ["L4", "T4"])", "L4|T4"},
+             {product + " != 'L4'", "gpu-large"},
+             {product + " == 'L4", "gpu-large"}}) {
+        json claim;
+        json& request = claim["spec"]["devices"]["requests"][0]["exactly"];
+        request["deviceClassName"] = "gpu-large";
+        request["selectors"][0]["cel"]["expression"] = expression;
+        InventoryRig rig;
+        rig.claims["gpus"] = parse_resource_claim(claim.dump());
+        rig.pods[0]["spec"]["resourceClaims"][0]["resourceClaimName"] = "gpus";
+        rig.read();
+        rig.pods.clear();
+        rig.read();
+        CHECK(rig.inventory.gpu_types().next == type);
+    }
+}
+
 TEST_CASE("pod table: a running pod holds its GPUs, even if its node is not named") {
     InventoryRig rig;
     for (json& pod : rig.pods) {
