@@ -75,9 +75,11 @@ private:
     void warn_gpu_types() {
         const budget::Quotas quotas = out_.share ? out_.share->quotas : budget::Quotas{};
         const auto check = [&](const std::string& field, const std::optional<std::string>& type) {
-            if (type && budget::listed_type(quotas, *type) == budget::any_other &&
+            const Setting* s = find(field);
+            if (s != nullptr && type && budget::listed_type(quotas, *type) == budget::any_other &&
                 (out_.share || !discovers()))
-                say(field, "matches no entry of gpu_budgets; add one, or correct the type");
+                out_.warnings.push_back(line_of(
+                    placed(s->origin, "matches no entry of gpu_budgets; add one, or correct the type")));
         };
         check("gpu_type", out_.config.gpu_type);
         check("prefill_gpu_type", out_.config.prefill_gpu_type);

@@ -169,7 +169,7 @@ std::string config_reference() {
                                                  "capabilities.decode.max_num_batched_tokens",
                                                  "kubernetes.decode_workload",
                                                  "kubernetes.pod_deletion_cost"}));
-    std::vector<std::string> scaling;
+    std::vector<std::string> scaling{"gpu_type", "prefill_gpu_type"};
     for (const Field& f : planner_fields()) {
         if (f.section.empty()) scaling.push_back(f.path());
     }

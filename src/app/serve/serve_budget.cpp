@@ -50,7 +50,7 @@ budget::ArbiterConfig config_of(const std::vector<LoadedConfig>& list, budget::A
 }
 
 // A setting overrides what the pods say.
-wire::GpuTypes gpu_types_of(ServedDeployment* deployment, const runtime::BudgetScope& scope) {
+wire::GpuTypes gpu_types_of(ServedDeployment* deployment, const budget::Scope& scope) {
     const AppConfig& config = deployment->config();
     const Role role = scope.role.value_or(Role::decode);
     const std::string pool =
@@ -86,6 +86,10 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
         (*served)->budget_warnings = [this, name = one.share->name] {
             const std::optional<std::size_t> number = seat_of(name);
             return number ? shared_->warnings(*number) : std::vector<std::string>{};
+        };
+        (*served)->most_by_quotas = [this, name = one.share->name] {
+            const std::optional<std::size_t> number = seat_of(name);
+            return number ? shared_->most_by_quotas(*number) : std::nullopt;
         };
         (*served)->api().control().share_budget();
         (*served)->on_change = [this, seat] { look(seat); };

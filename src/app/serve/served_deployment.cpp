@@ -229,6 +229,8 @@ void ServedDeployment::measure_usage() {
     const std::int64_t budget =
         share ? share->own_most_gpus.value_or(share->most_gpus) : service_->planner().config().max_gpu_budget;
     if (rates && budget >= 0) usage::apply_gpu_budget(*rates, static_cast<double>(budget));
+    if (const auto most = most_by_quotas ? most_by_quotas() : std::nullopt; rates && most)
+        usage::apply_gpu_budget(*rates, static_cast<double>(most->count()));
     if (rates && api_->pauses().current()) rates->control = backtest::Control::operator_order;
     meter_->observe({seconds_of(clock_->now()), wall.count()}, rates, service_->leading());
 }

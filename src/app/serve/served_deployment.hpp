@@ -74,6 +74,8 @@ public:
     std::function<void()> on_change;
     // What its shared budgets have to say. May be empty.
     std::function<std::vector<std::string>()> budget_warnings;
+    // The most that the budgets of its types and its namespace could give it. May be empty.
+    std::function<std::optional<Gpus>()> most_by_quotas;
 
     // Sets what may change while running and differs from ours now; what cannot be is told in the log.
     Result<void> reload(LoadedConfig);

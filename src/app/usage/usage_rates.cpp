@@ -100,9 +100,9 @@ void set_load(const RoleWhy& why, double rejected_rps, double units_per_replica,
                                               : amount(backtest::headroom_of(forecast, utilization / usable));
 }
 
-void set_limits(Role role, const PlannerConfig& config, usage::RoleRates& rates) {
-    rates.minimum = real(config.minimum(role));
-    if (const std::optional<Replicas> most = config.maximum(role)) rates.maximum = real(*most);
+void set_limits(Role role, const plan::Planner& planner, usage::RoleRates& rates) {
+    rates.minimum = real(planner.config().minimum(role));
+    if (const std::optional<Replicas> most = planner.maximum(role)) rates.maximum = real(*most);
 }
 
 // The unit is the first pool with a known speed, because the planner's reference pool changes with the mix.
@@ -179,7 +179,7 @@ std::optional<usage::Rates> rates_of(const runtime::Service& service, const Pric
         if (parts.empty()) return std::nullopt;
         const double units = add_role(parts, why, rates.role[role], rates);
         set_load(why, curable_rejections(*report, why), units, config, rates.role[role]);
-        set_limits(role, config, rates.role[role]);
+        set_limits(role, service.planner(), rates.role[role]);
         if (service.planner().paused(role)) rates.control = backtest::Control::operator_order;
     }
     if (!rates.cost_per_hour) rates.role.prefill.replica_price = rates.role.decode.replica_price = 0.0;

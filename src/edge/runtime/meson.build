@@ -4,7 +4,7 @@ runtime_units = custom_target(command: unify, output: units.format('runtime').sp
     'breach_onset.cpp', 'decision_json.cpp', 'findings.cpp', 'fleet_driver.cpp', 'news.cpp', 'scale_requests.cpp',
     'service.cpp', 'shared_budget.cpp', 'tick_values.cpp', 'drain_tracker.cpp', 'removals.cpp', 'trial_log.cpp',
     'engine_findings.cpp', 'pool_log.cpp', 'safety_log.cpp', 'fleet_events.cpp', 'split_leadership.cpp',
-    'budget_scope.cpp', 'shared_budget_asks.cpp', 'shared_budget_quotas.cpp'))
+    'shared_budget_asks.cpp', 'shared_budget_quotas.cpp'))
 runtime_lib = static_library('runtime', runtime_units,
   include_directories: edge, implicit_include_directories: false,
   dependencies: [core_dep, wire_dep, plan_dep, decision_dep, global_dep, port_dep, net_dep, json_dep, fmt_dep, budget_dep, schedule_dep])

@@ -241,7 +241,7 @@ void SharedBudget::hand_on_to(std::size_t member, bool lower) {
     const bool quotas = !arbiter_.config().quotas.empty();
     if (planner.config().measure_only || (quotas && ask(member) == nullptr)) return;
     Gpus limit = std::min(arbiter_.limit(static_cast<std::int64_t>(member)), ceiling(member));
-    const bool missing = any_workload_missing(planner);
+    const bool missing = budget::any_workload_missing(planner);
     ReplicaLimits limits;
     // A planner accepts no limit below its minimum, and orders nothing for a missing workload.
     if (missing || quotas) {

@@ -25,8 +25,8 @@
 
 #include "budget/arbiter.hpp"
 #include "budget/call.hpp"
+#include "budget/scope.hpp"
 #include "port/clock.hpp"
-#include "runtime/budget_scope.hpp"
 #include "runtime/service.hpp"
 #include "runtime/split_leadership.hpp"
 #include "runtime/step_times.hpp"
@@ -42,7 +42,7 @@ public:
         std::optional<Gpus> most;                   // its own maximum
         std::function<void(bool)> set_candidate{};  // enters or leaves its leader election; may be empty
         std::string name_space{};
-        std::function<wire::GpuTypes(const BudgetScope&)> gpu_types{};  // of a role or a pool; may be empty
+        std::function<wire::GpuTypes(const budget::Scope&)> gpu_types{};  // of a role or a pool; may be empty
     };
     struct Parts {
         port::Clock& clock;
@@ -75,6 +75,8 @@ public:
     }
     // Of all its parts; empty before its first tick.
     [[nodiscard]] std::optional<Gpus> wanted(std::size_t member) const;
+    // What the quotas would allow it if it were alone; empty if they set no limit.
+    [[nodiscard]] std::optional<Gpus> most_by_quotas(std::size_t member) const;
     // What an operator has to correct: a type without a budget, or a minimum that the quotas do not allow.
     [[nodiscard]] std::vector<std::string> problems(std::size_t member) const;
     // Those, and the quotas that keep it from growing.
@@ -88,7 +90,7 @@ public:
 
 private:
     struct Part {
-        BudgetScope scope;
+        budget::Scope scope;
         std::optional<budget::Ask> ask;
         budget::Ask real_ask;        // the same as the arbiter knows it, with each replica at its own size
         PerRole<Replicas> proposed;  // by the decisions that the store may still write
@@ -122,9 +124,9 @@ private:
     void tell(std::size_t member, const std::vector<budget::Ask>&);
     [[nodiscard]] static bool orders(const Service*);
     [[nodiscard]] static bool has_read_store(const Service&);
-    [[nodiscard]] std::vector<BudgetScope> scopes_of(const Member&) const;
+    [[nodiscard]] std::vector<budget::Scope> scopes_of(const Member&) const;
     [[nodiscard]] bool knows_parts(const Seat&) const;
-    void add_types(const Member&, const BudgetScope&, budget::Ask&) const;
+    void add_types(const Member&, const budget::Scope&, budget::Ask&) const;
     void add_shortages(std::size_t member, bool of_minimum, std::vector<std::string>&) const;
     [[nodiscard]] ReplicaLimits replica_limits(std::size_t member, Gpus limit, Gpus minimum) const;
     [[nodiscard]] Leader leader_of(std::size_t member) const;

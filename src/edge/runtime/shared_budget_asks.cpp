@@ -54,7 +54,7 @@ double rps_per_gpu(const Service& service, double before) {
         if (!why || !(why->engine_rps > 0.0)) return before;
         const bool pooled = why->stages && !why->stages->pools.empty();
         const Gpus each = pooled ? planner.gpus_of(role, {{why->stages->reference_pool, Replicas{1}}})
-                                 : ScopeCounts{planner, {}}.unit(role);
+                                 : budget::ScopeCounts{planner, {}}.unit(role);
         gpu_seconds += static_cast<double>(each.count()) / why->engine_rps.value_or(1.0);
     }
     const double now = 1.0 / gpu_seconds;
@@ -71,7 +71,7 @@ bool SharedBudget::ranks_last(const Seat& seat) const {
 
 // What the last tick wants, and the GPUs that are on their way out. Returns false before the first tick.
 bool SharedBudget::update_wants(const Seat& seat, const Part& part, budget::Ask& ask) const {
-    const ScopeCounts counts{seat.member.service->planner(), part.scope};
+    const budget::ScopeCounts counts{seat.member.service->planner(), part.scope};
     ask.terminating = {};
     for (const Role role : counts.roles()) {
         const std::optional<Replicas> wanted = counts.wanted(role);
@@ -106,15 +106,15 @@ bool SharedBudget::update_ask(std::size_t member) {
     if (seat.ticked_at == service.diagnostics_at() && seat.decided == decided) return false;
     const bool ticked = std::exchange(seat.ticked_at, service.diagnostics_at()) != service.diagnostics_at();
     seat.decided = decided;
-    const std::vector<BudgetScope> scopes = scopes_of(seat.member);
+    const std::vector<budget::Scope> scopes = scopes_of(seat.member);
     if (!std::ranges::equal(seat.parts, scopes, {}, &Part::scope)) {
         seat.parts.clear();
-        for (const BudgetScope& scope : scopes) seat.parts.emplace_back().scope = scope;
+        for (const budget::Scope& scope : scopes) seat.parts.emplace_back().scope = scope;
     }
     std::vector<budget::Ask> asks;
     bool known = seat.told;
     for (Part& part : seat.parts) {
-        const ScopeCounts counts{service.planner(), part.scope};
+        const budget::ScopeCounts counts{service.planner(), part.scope};
         for (const Role role : ticked ? counts.roles() : std::span<const Role>{}) {
             const Needs needs = counts.needs(role);
             std::shift_right(part.recent_needs[role].begin(), part.recent_needs[role].end(), 1);
@@ -137,7 +137,7 @@ void SharedBudget::tell(std::size_t member, const std::vector<budget::Ask>& asks
     for (std::size_t k = 0; k < asks.size(); ++k) {
         Part& part = seat.parts[k];
         part.ask = asks[k];
-        part.real_ask = ScopeCounts{seat.member.service->planner(), part.scope}.in_real_gpus(asks[k]);
+        part.real_ask = budget::ScopeCounts{seat.member.service->planner(), part.scope}.in_real_gpus(asks[k]);
         (k == 0 ? asked.ask : asked.further.emplace_back()) = part.real_ask;
     }
     call({{}, std::move(asked)});
@@ -156,7 +156,7 @@ bool SharedBudget::awaits_higher_limit(std::size_t member, const std::vector<Gpu
         const Part& part = seat.parts[k];
         // The planner already counts the proposal among its targets, so those of the last ask stand.
         if (!part.ask || !update_wants(seat, part, asks.emplace_back(*part.ask))) return false;
-        const ScopeCounts counts{seat.member.service->planner(), part.scope};
+        const budget::ScopeCounts counts{seat.member.service->planner(), part.scope};
         is_cut =
             is_cut || (budget::wanted_of(counts.in_real_gpus(asks[k])) > targets[k] && asks[k] != part.ask);
     }
@@ -175,7 +175,7 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
     std::vector<PerRole<Replicas>> targets(seat.parts.size());
     for (std::size_t k = 0; k < seat.parts.size(); ++k) {
         const Part& part = seat.parts[k];
-        const ScopeCounts counts{seat.member.service->planner(), part.scope};
+        const budget::ScopeCounts counts{seat.member.service->planner(), part.scope};
         for (const Role role : counts.roles()) {
             const Replicas standing =
                 part.ask ? part.ask->role[role].value_or(budget::RoleAsk{}).target : Replicas{0};
@@ -210,11 +210,11 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat, Part& part) const {
     const bool unsure = decided != nullptr && is_unsure(*decided, service.wall_ms());
     if (!in_doubt(service.coordinator())) {
         part.proposed = {};
-        if (!unsure || any_workload_missing(planner)) part.replaced = {};
+        if (!unsure || budget::any_workload_missing(planner)) part.replaced = {};
     }
     budget::Ask ask;
     if (planner.config().measure_only) return ask;
-    const ScopeCounts counts{planner, part.scope};
+    const budget::ScopeCounts counts{planner, part.scope};
     for (const Role role : counts.roles()) {
         budget::RoleAsk& r = ask.role[role].emplace();
         r.each = counts.unit(role);

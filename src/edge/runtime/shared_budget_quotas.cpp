@@ -12,7 +12,7 @@ namespace dynaplan::runtime {
 
 namespace {
 
-wire::GpuTypes types_of(const SharedBudget::Member& member, const BudgetScope& workload) {
+wire::GpuTypes types_of(const SharedBudget::Member& member, const budget::Scope& workload) {
     return member.gpu_types ? member.gpu_types(workload) : wire::GpuTypes{};
 }
 
@@ -21,8 +21,8 @@ std::vector<Replicas> divided_among_workloads(const plan::Planner& planner, Gpus
     std::vector<plan::Claim> claims;
     std::vector<double> last;
     auto left = static_cast<double>(limit.count());
-    for (const BudgetScope& scope : workload_scopes(planner.config())) {
-        const ScopeCounts counts{planner, scope};
+    for (const budget::Scope& scope : budget::workload_scopes(planner.config())) {
+        const budget::ScopeCounts counts{planner, scope};
         const Role role = counts.roles().front();
         const auto each = static_cast<double>(std::max(Gpus{1}, counts.unit(role)).count());
         const auto gpus = [each](Replicas count) { return each * static_cast<double>(count.count()); };
@@ -40,7 +40,7 @@ std::vector<Replicas> divided_among_workloads(const plan::Planner& planner, Gpus
 }
 
 // A workload grows only beside its terminating replicas, but does not shrink for them.
-Replicas replicas_within(const ScopeCounts& counts, Gpus limit) {
+Replicas replicas_within(const budget::ScopeCounts& counts, Gpus limit) {
     constexpr std::int64_t most = 1'000'000;  // as for a pool's max_replicas
     const Role role = counts.roles().front();
     const plan::Planner::GpuUse use = counts.use(role);
@@ -69,14 +69,14 @@ std::string budgets_text(const budget::ArbiterConfig& config, const budget::Ask&
 }  // namespace
 
 // With one type, the planner divides its limit itself.
-std::vector<BudgetScope> SharedBudget::scopes_of(const Member& member) const {
+std::vector<budget::Scope> SharedBudget::scopes_of(const Member& member) const {
     const budget::Quotas& quotas = arbiter_.config().quotas;
-    if (quotas.types.empty()) return {BudgetScope{}};
-    std::vector<BudgetScope> scopes = workload_scopes(member.service->planner().config());
+    if (quotas.types.empty()) return {budget::Scope{}};
+    std::vector<budget::Scope> scopes = budget::workload_scopes(member.service->planner().config());
     std::set<std::string> types;
-    for (const BudgetScope& scope : scopes)
+    for (const budget::Scope& scope : scopes)
         types.insert(budget::listed_type(quotas, types_of(member, scope).next));
-    if (types.size() == 1) return {BudgetScope{}};
+    if (types.size() == 1) return {budget::Scope{}};
     return scopes;
 }
 
@@ -91,11 +91,11 @@ bool SharedBudget::knows_parts(const Seat& seat) const {
            std::ranges::all_of(seat.parts, has_its_type);
 }
 
-void SharedBudget::add_types(const Member& member, const BudgetScope& scope, budget::Ask& ask) const {
+void SharedBudget::add_types(const Member& member, const budget::Scope& scope, budget::Ask& ask) const {
     const budget::Quotas& quotas = arbiter_.config().quotas;
     if (quotas.types.empty()) return;
-    for (const BudgetScope& workload :
-         scope.role ? std::vector{scope} : workload_scopes(member.service->planner().config())) {
+    for (const budget::Scope& workload :
+         scope.role ? std::vector{scope} : budget::workload_scopes(member.service->planner().config())) {
         const wire::GpuTypes types = types_of(member, workload);
         ask.gpu_type = budget::listed_type(quotas, types.next);
         for (const auto& [written, gpus] : types.held) {
@@ -111,13 +111,13 @@ ReplicaLimits SharedBudget::replica_limits(std::size_t member, Gpus limit, Gpus 
     const bool whole = seat.parts.size() == 1;
     if (whole && limit >= std::max(minimum, budget::minimum_of(seat.parts.front().real_ask))) return {};
     if (seat.learns_until || !knows_parts(seat)) return planner.limits();
-    const std::vector<BudgetScope> scopes = workload_scopes(planner.config());
+    const std::vector<budget::Scope> scopes = budget::workload_scopes(planner.config());
     const std::vector<Replicas> divided =
         whole ? divided_among_workloads(planner, limit) : std::vector<Replicas>{};
     const budget::Grants grants = arbiter_.parts(static_cast<std::int64_t>(member));
     ReplicaLimits limits;
     for (std::size_t k = 0; k < scopes.size(); ++k) {
-        const ScopeCounts counts{planner, scopes[k]};
+        const budget::ScopeCounts counts{planner, scopes[k]};
         const Replicas most = whole ? divided[k] : replicas_within(counts, grants.at(k).limit);
         if (scopes[k].pool) {
             limits.pools.push_back({counts.name(), most});
@@ -135,6 +135,21 @@ std::optional<Gpus> SharedBudget::wanted(std::size_t member) const {
         all = all + budget::wanted_of(*part.ask);
     }
     return all;
+}
+
+std::optional<Gpus> SharedBudget::most_by_quotas(std::size_t member) const {
+    const budget::Quotas& quotas = arbiter_.config().quotas;
+    std::set<std::string_view> types;
+    Gpus most{0};
+    for (const Part& part : seats_[member].parts) {
+        if (!part.ask) return std::nullopt;
+        if (types.insert(part.ask->gpu_type).second)
+            most = most +
+                   budget::quota_of(quotas.types, part.ask->gpu_type).most.value_or(budget::unlimited_gpus);
+    }
+    most = std::min(
+        most, budget::quota_of(quotas.namespaces, seats_[member].member.name_space).most.value_or(most));
+    return most < budget::unlimited_gpus ? std::optional{most} : std::nullopt;
 }
 
 void SharedBudget::add_shortages(std::size_t member, bool of_minimum, std::vector<std::string>& out) const {
@@ -168,15 +183,16 @@ std::vector<std::string> SharedBudget::problems(std::size_t member) const {
     const budget::Quotas& quotas = arbiter_.config().quotas;
     if (quotas.types.empty() || own.service == nullptr || ask(member) == nullptr) return out;
     const plan::Planner& planner = own.service->planner();
-    if (planner.config().measure_only || any_workload_missing(planner)) return out;
+    if (planner.config().measure_only || budget::any_workload_missing(planner)) return out;
     const bool limited = budget::quota_of(quotas.types, budget::any_other).most.has_value();
     const char* effect = limited ? R"(it counts against the entry "*")" : "no budget of a type limits it";
-    const std::vector<BudgetScope> scopes = workload_scopes(planner.config());
-    for (const BudgetScope& scope : scopes) {
+    const std::vector<budget::Scope> scopes = budget::workload_scopes(planner.config());
+    for (const budget::Scope& scope : scopes) {
         const std::string type = types_of(own, scope).next;
         if (budget::listed_type(quotas, type) != budget::any_other) continue;
-        const std::string who =
-            scopes.size() == 1 ? "the model" : wire::printable_ascii(ScopeCounts{planner, scope}.name());
+        const std::string who = scopes.size() == 1
+                                    ? "the model"
+                                    : wire::printable_ascii(budget::ScopeCounts{planner, scope}.name());
         if (type.empty()) {
             out.push_back(
                 fmt::format("The GPU type of {} is unknown, so {}; give its pods a node selector for one "

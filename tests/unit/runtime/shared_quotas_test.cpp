@@ -27,7 +27,7 @@ struct QuotaModel {
         : rig{config},
           types{std::move(of_workloads)},
           name_space{std::move(team)},
-          scopes{workload_scopes(config)},
+          scopes{budget::workload_scopes(config)},
           replicas(scopes.size(), 1) {}
 
     void want(std::int64_t count, std::optional<Replicas> most = {}) {
@@ -45,13 +45,13 @@ struct QuotaModel {
         const auto* decided = service.coordinator().current();
         const bool open = decided != nullptr && decided->state == DecisionState::published;
         for (std::size_t k = 0; k < scopes.size(); ++k) {
-            const ScopeCounts counts{service.planner(), scopes[k]};
+            const budget::ScopeCounts counts{service.planner(), scopes[k]};
             const Role role = counts.roles().front();
             if (open) replicas[k] = counts.ordered(role, *decided).value_or(Replicas{replicas[k]}).count();
         }
         if (open) service.complete(decided->decision_id, [](const decision::Settlement&) {});
         for (std::size_t k = 0; k < scopes.size(); ++k) {
-            const ScopeCounts counts{service.planner(), scopes[k]};
+            const budget::ScopeCounts counts{service.planner(), scopes[k]};
             InventoryRead read{counts.roles().front(), Replicas{replicas[k]}, Replicas{replicas[k]}};
             if (scopes[k].pool) read.pool = counts.name();
             service.take(read);
@@ -63,7 +63,7 @@ struct QuotaModel {
     Rig rig;
     std::vector<std::string> types;
     std::string name_space;
-    std::vector<BudgetScope> scopes;
+    std::vector<budget::Scope> scopes;
     Sizes replicas;
 };
 
@@ -74,7 +74,7 @@ struct QuotaProcess {
         for (QuotaModel& model : models) {
             config.names.push_back(std::to_string(members.size()));
             config.minimum.emplace_back(1);
-            const auto types = [&model](const BudgetScope& scope) {
+            const auto types = [&model](const budget::Scope& scope) {
                 return wire::GpuTypes{
                     *(model.types.begin() + (std::ranges::find(model.scopes, scope) - model.scopes.begin())),
                     {}};
@@ -158,6 +158,7 @@ TEST_CASE("quotas: each role stays within the budget of its own type, also when 
     CHECK(process.sizes() == "3+8");
     CHECK(process.shared->warnings(0).at(0) ==
           "The shared budgets allow prefill 3 of the 8 GPUs that it wants (gpu_budgets.H100 is 3).");
+    CHECK(process.shared->most_by_quotas(0) == Gpus{23});
     process.change(by_type(5, 6));
     CHECK(process.sizes() == "5+6");
 
@@ -198,7 +199,7 @@ TEST_CASE("quotas: a huge minimum borrows free GPUs, and gives them back to anot
     for (PlannerConfig config : {quota_config(), quota_config(Mode::disagg), two_pools()}) {
         config.min_endpoint = 100;
         QuotaProcess process;
-        process.add(config, std::vector<std::string>(workload_scopes(config).size(), "L4"), "greedy");
+        process.add(config, std::vector<std::string>(budget::workload_scopes(config).size(), "L4"), "greedy");
         QuotaModel& honest = process.add(quota_config(), {"L4"}, "honest");
         process.start({{{"L4", Gpus{12}}}, {{"honest", {}, 2.0}}});
         process.run();

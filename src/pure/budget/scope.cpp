@@ -1,8 +1,8 @@
-#include "runtime/budget_scope.hpp"
+#include "budget/scope.hpp"
 
 #include <algorithm>
 
-namespace dynaplan::runtime {
+namespace dynaplan::budget {
 
 namespace {
 
@@ -33,8 +33,8 @@ PoolCounts filled_up(const plan::Planner& planner, Role role, PoolCounts counts,
 
 }  // namespace
 
-std::vector<BudgetScope> workload_scopes(const PlannerConfig& config) {
-    std::vector<BudgetScope> scopes(config.pools.size());
+std::vector<Scope> workload_scopes(const PlannerConfig& config) {
+    std::vector<Scope> scopes(config.pools.size());
     for (std::size_t i = 0; i < scopes.size(); ++i) scopes[i] = {config.pools[i].role, i};
     if (!scopes.empty()) return scopes;
     for (const Role role : roles_in(config.mode)) scopes.push_back({role});
@@ -103,9 +103,9 @@ Gpus ScopeCounts::real_gpus(Role role, Replicas count) const {
     return is_missing(planner_, role) ? Gpus{0} : use(role).real(count * unit(role));
 }
 
-budget::Ask ScopeCounts::in_real_gpus(budget::Ask ask) const {
+Ask ScopeCounts::in_real_gpus(Ask ask) const {
     for (const Role role : all_roles) {
-        std::optional<budget::RoleAsk>& own = ask.role[role];
+        std::optional<RoleAsk>& own = ask.role[role];
         if (!own || (use(role).credit() == Gpus{0} && !is_missing(planner_, role))) continue;
         const auto convert = [&](Replicas& count) { count = Replicas{real_gpus(role, count).count()}; };
         for (Replicas* count : {&own->minimum, &own->wanted, &own->running, &own->target, &own->last})
@@ -117,4 +117,4 @@ budget::Ask ScopeCounts::in_real_gpus(budget::Ask ask) const {
     return ask;
 }
 
-}  // namespace dynaplan::runtime
+}  // namespace dynaplan::budget

@@ -10,27 +10,27 @@
 #include "budget/ask.hpp"
 #include "plan/planner.hpp"
 
-namespace dynaplan::runtime {
+namespace dynaplan::budget {
 
-struct BudgetScope {
+struct Scope {
     std::optional<Role> role{};  // empty: the whole deployment
     std::optional<std::size_t> pool{};
-    bool operator==(const BudgetScope&) const = default;
+    bool operator==(const Scope&) const = default;
 };
 // One for each pool, or for each role if there are no pools.
-[[nodiscard]] std::vector<BudgetScope> workload_scopes(const PlannerConfig&);
+[[nodiscard]] std::vector<Scope> workload_scopes(const PlannerConfig&);
 [[nodiscard]] bool any_workload_missing(const plan::Planner&);
 
 class ScopeCounts {
 public:
-    ScopeCounts(const plan::Planner& planner, BudgetScope scope) : planner_{planner}, scope_{scope} {}
+    ScopeCounts(const plan::Planner& planner, Scope scope) : planner_{planner}, scope_{scope} {}
 
     // Of the pool or the role; empty for the whole.
     [[nodiscard]] std::string name() const;
     [[nodiscard]] std::span<const Role> roles() const;
     [[nodiscard]] Gpus unit(Role) const;
     [[nodiscard]] Replicas minimum(Role) const;
-    [[nodiscard]] Replicas last(Role) const;  // as in budget::RoleAsk
+    [[nodiscard]] Replicas last(Role) const;  // as in RoleAsk
     [[nodiscard]] Replicas running(Role, TimePoint now) const;
     [[nodiscard]] std::optional<Replicas> expected(Role) const;
     // Empty before the first tick.
@@ -45,14 +45,14 @@ public:
     // What a count takes. A workload that is not found takes nothing.
     [[nodiscard]] Gpus real_gpus(Role, Replicas) const;
     // A role whose replicas differ in size is counted in single GPUs.
-    [[nodiscard]] budget::Ask in_real_gpus(budget::Ask) const;
+    [[nodiscard]] Ask in_real_gpus(Ask) const;
 
 private:
     [[nodiscard]] bool pooled() const { return !planner_.config().pools.empty(); }
     [[nodiscard]] Replicas units_in(Role, const PoolCounts&) const;
 
     const plan::Planner& planner_;
-    BudgetScope scope_;
+    Scope scope_;
 };
 
-}  // namespace dynaplan::runtime
+}  // namespace dynaplan::budget
