@@ -148,6 +148,7 @@ Grants Arbiter::ask(std::int64_t deployment, const Ask& ask, TimePoint now, std:
         for (std::size_t k = 0; k < further.size(); ++k) seats_.emplace_back().owner = first;
     }
     const std::vector<std::size_t> own = seats_of(deployment);
+    bool moved = false;
     for (std::size_t k = 0; k < own.size(); ++k) {
         Seat& seat = seats_.at(own[k]);
         const Ask& part = k == 0 ? ask : further[k - 1];
@@ -155,12 +156,18 @@ Grants Arbiter::ask(std::int64_t deployment, const Ask& ask, TimePoint now, std:
         same = same && seat.asked && seat.ask == part && seat.held == held_by(part) &&
                seat.target == targets_of(part);
         const auto place = [](const Ask& a) { return std::tie(a.part, a.gpu_type, a.name_space); };
-        // Room in one budget is none in another.
-        if (!config_.quotas.empty() && place(seat.ask) != place(part)) seat.limit = Gpus{0};
+        if (!config_.quotas.empty() && place(seat.ask) != place(part)) {
+            seat.limit = Gpus{0};  // room in one budget is none in another
+            moved = true;
+        }
         seat.ask = part;
         seat.asked = true;
         seat.held = held_by(part);
         seat.target = targets_of(part);
+    }
+    if (moved && settled_) {
+        const std::vector<Gpus> parts = uncommitted().equal_parts();
+        for (const std::size_t i : own) seats_[i].limit = seats_[i].limit + parts[i];
     }
     return same && (!due_ || now < *due_) ? Grants{} : review(now);
 }
