@@ -1,6 +1,7 @@
 #include "budget/division.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <numeric>
 #include <utility>
@@ -41,9 +42,11 @@ private:
         std::iota(all.begin(), all.end(), 0);
         for (const std::size_t i : all) {
             const Bid& bid = bids_[i];
-            const bool fits = step_of(i) <= static_cast<double>(budgets_.left(bid.seat).count());
-            const double wanted = bid.advice && !with_advice ? 0.0 : bid.claim.all();
-            offered_[i] = fits ? std::max(bid.kept, wanted) : granted_[i];
+            const auto left = static_cast<double>(budgets_.left(bid.seat).count());
+            // The allocator's steps grow with a claim, so a huge one is cut to what could fit.
+            const double most = std::floor((granted_[i] + left) / bid.claim.replica) * bid.claim.replica;
+            const double wanted = bid.advice && !with_advice ? 0.0 : std::min(bid.claim.all(), most);
+            offered_[i] = step_of(i) <= left ? std::max({bid.kept, wanted, granted_[i]}) : granted_[i];
         }
         if (offered_ == granted_) return false;
         for (const Level level : {type_level, deployment_level, namespace_level, total_level}) {
