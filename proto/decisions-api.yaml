@@ -284,6 +284,8 @@ paths:
       description: See docs/guides/usage.md. A process answers at most 4 of these at a time, and lists at most 100,000 hours.
       parameters:
         - {name: last, in: query, description: A duration of up to 400 days., schema: {type: string, default: 7d}}
+        - $ref: '#/components/parameters/from'
+        - $ref: '#/components/parameters/to'
         - {name: hourly, in: query, description: Adds `hourly`., schema: {type: string}}
         - {name: if_slo_attainment, in: query, description: "In percent. Adds an entry to `what_if`, which takes up to 6.", schema: {type: number}}
         - {name: if_startup_time_s, in: query, description: Adds an entry to `what_if`., schema: {type: number}}
@@ -293,6 +295,24 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Usage'}
+        "400": {$ref: '#/components/responses/Refusal'}
+        default: {$ref: '#/components/responses/Refusal'}
+  /v1/history:
+    get:
+      summary: List one deployment's past decisions and load
+      description: See docs/guides/review.md. The root of a process with several deployments answers 422.
+      parameters:
+        - {name: last, in: query, description: The length of the period., schema: {type: string, default: 24h}}
+        - $ref: '#/components/parameters/from'
+        - $ref: '#/components/parameters/to'
+        - {name: lines, in: query, description: "Adds `lines`, `resolution_s` and `seconds_without_data`.", schema: {type: string}}
+        - {name: limit, in: query, description: Lists only the newest decisions., schema: {type: integer, minimum: 1, maximum: 100000}}
+      responses:
+        "200":
+          description: The history of the period.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/History'}
         "400": {$ref: '#/components/responses/Refusal'}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/pause:
@@ -528,6 +548,16 @@ components:
       scheme: bearer
       description: Required for writes if `http.token_file` is set, which is mandatory on addresses other than loopback.
   parameters:
+    from:
+      name: from
+      in: query
+      description: The start of the period, as an ISO 8601 time, Unix seconds, or a duration before now. Excludes `last`.
+      schema: {type: string}
+    to:
+      name: to
+      in: query
+      description: The end of the period, in the same forms. The default is now.
+      schema: {type: string}
     id:
       name: id
       in: path
@@ -753,6 +783,49 @@ components:
         warnings: {type: array, items: {type: string}}
         gaps: {type: array, description: Runs of whole hours without data., items: {type: object, properties: {from: {type: string}, to: {type: string}}}}
         hourly: {type: array, description: A UsageRow for each hour., items: {type: object}}
+    History:
+      type: object
+      required: [from, to, deployments]
+      properties:
+        from: {type: string}
+        to: {type: string}
+        deployments:
+          type: array
+          items:
+            type: object
+            required: [name, decisions, warnings]
+            properties:
+              name: {type: string}
+              decisions: {type: array, description: Oldest first., items: {$ref: '#/components/schemas/PastDecision'}}
+              seconds_without_data: {type: number}
+              resolution_s: {type: number, description: "A line keeps the first, lowest, highest and last value of such a time."}
+              lines:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name: {type: string, enum: [load, ready, gpus, attainment, target_attainment, paused]}
+                    unit: {type: string}
+                    role: {type: string}
+                    t: {type: array, description: Milliseconds since `from`., items: {type: number}}
+                    v: {type: array, description: A null begins a gap., items: {type: number, nullable: true}}
+              warnings: {type: array, items: {type: string}}
+    PastDecision:
+      type: object
+      required: [time, decision_id, state, reason, detail]
+      properties:
+        time: {type: string}
+        decision_id: {type: integer, nullable: true}
+        state: {type: string, enum: [published, acknowledged, failed, timed_out, superseded, advised]}
+        prefill: {$ref: '#/components/schemas/PastChange'}
+        decode: {$ref: '#/components/schemas/PastChange'}
+        reason: {type: string, nullable: true}
+        detail: {type: string}
+    PastChange:
+      type: object
+      properties:
+        from: {type: integer, nullable: true}
+        to: {type: integer}
     Usage:
       type: object
       required: [from, to, baseline, deployments, total]

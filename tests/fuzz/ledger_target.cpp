@@ -2,8 +2,10 @@
 
 #include "backtest/history_record.hpp"
 #include "fuzz/targets.hpp"
+#include "usage/decision_history.hpp"
 #include "usage/ledger_record.hpp"
 #include "usage/summary.hpp"
+#include "usage/time_range.hpp"
 #include "wire/journal/journal_bytes.hpp"
 
 namespace dynaplan::fuzz {
@@ -38,6 +40,30 @@ std::string try_load_history(std::string_view bytes) {
     const std::string written = backtest::encode_record(*block);
     return backtest::decode_record(written).map(backtest::encode_record) == written ? ""
                                                                                     : "does not read back";
+}
+
+std::string try_decision_history(std::string_view bytes) {
+    static_cast<void>(usage::decode_decisions(bytes));
+    const auto block = usage::decode_decisions(with_checksum(bytes));
+    if (!block) return "";
+    usage::DecisionHistory history{{block->index, *block}};
+    usage::record(history, {.unix_ms = block->index * 300'000 + 1, .detail = std::string{bytes}});
+    for (const usage::DecisionBlock& written : {*block, history.at(block->index)}) {
+        const auto read = usage::decode_decisions(usage::encode_decisions(written));
+        if (!read || read->decisions != written.decisions) return "does not read back";
+    }
+    return "";
+}
+
+std::string try_time_range(std::string_view text) {
+    constexpr double now = 1.8e9;
+    const std::string value{text};
+    for (const auto& range : {usage::range_of({value}, now), usage::range_of({"1d", value}, now),
+                              usage::range_of({"1d", {}, value}, now)}) {
+        if (range && !(range->from >= 0.0 && range->from < range->to && range->to <= now))
+            return "an impossible range";
+    }
+    return "";
 }
 
 std::string try_ledger(std::string_view bytes) {

@@ -24,6 +24,8 @@ fuzz_targets = {
   'lease': files('lease_target.cpp'),
   'ledger': files('ledger_target.cpp'),
   'load_history': [],  # in the file of the ledger
+  'decision_history': [],  # likewise
+  'time_range': [],  # likewise
   'pause': files('pause_target.cpp'),
   'pause_stamp': files('pause_stamp_target.cpp'),
   'exec_credential': files('exec_credential_target.cpp'),

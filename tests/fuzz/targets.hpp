@@ -66,6 +66,9 @@ std::string try_lease(std::string_view bytes);
 std::string try_ledger(std::string_view bytes);
 // The same for a block of a load history.
 std::string try_load_history(std::string_view bytes);
+std::string try_decision_history(std::string_view bytes);
+// The value of --last, --from or --to.
+std::string try_time_range(std::string_view text);
 // The text of a pause: what was read survives writing.
 std::string try_pause(std::string_view text);
 // An order about a pause, as a stamp, a record or an object: it survives writing, and is judged only once.
@@ -79,7 +82,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 30> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 32> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -101,6 +104,8 @@ inline constexpr std::array<Target, 30> targets{{{"fpm", try_fpm},
                                                  {"lease", try_lease},
                                                  {"ledger", try_ledger},
                                                  {"load_history", try_load_history},
+                                                 {"decision_history", try_decision_history},
+                                                 {"time_range", try_time_range},
                                                  {"pause", try_pause},
                                                  {"pause_stamp", try_pause_stamp},
                                                  {"proxy", try_proxy},

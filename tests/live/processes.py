@@ -249,7 +249,7 @@ class Planner(Process):
 
 def replay_each(program: str, folder: pathlib.Path) -> int:
     """Each segment on its own must give the effects that it holds; how many there were."""
-    segments = sorted(path for path in folder.iterdir() if path.is_file() and path.name not in (".ledger", ".load"))
+    segments = sorted(path for path in folder.iterdir() if path.is_file() and path.name not in (".ledger", ".load", ".decided"))
     for segment in segments:
         done = subprocess.run([program, "replay", str(segment)], capture_output=True, text=True, timeout=600)
         if done.returncode != 0:

@@ -1,4 +1,4 @@
-"""Writes ledgers and load histories as proto/ledger.md describes them."""
+"""Writes ledgers, load histories and decision histories as proto/ledger.md describes them."""
 
 import pathlib
 import struct
@@ -6,6 +6,7 @@ import time
 import zlib
 
 RECORD, RECORDS, BLOCKS = 512, 9624, 9216
+SCALE_UP, SCALE_DOWN = 6, 7
 
 
 def this_hour() -> int:
@@ -27,6 +28,16 @@ def block(index: int, replicas: float, load: float, control: int = 0, version: i
         return struct.pack("<f", value)[1:]
     step = struct.pack("<BBH", 240, control, 650) + b"".join(map(short, (replicas, 2 * replicas, 0, 0, load, replicas)))
     body = struct.pack("<4sHI3f5f5f", b"DPLH", version, index, 300, 0.99, 120, 0, 1e9, 0, 0, 0, 1, 1e9, 1, 2, 0) + 20 * step
+    body = body.ljust(RECORD - 4, b"\0")
+    return body + struct.pack("<I", zlib.crc32(body))
+
+
+def decisions(index: int, number: int, before: int, after: int, detail: str = "", dropped: int = 0, version: int = 1) -> bytes:
+    """Five minutes that begin with an acknowledged decision."""
+    def varint(value: int) -> bytes:
+        return bytes([value]) if value < 128 else bytes([value & 127 | 128]) + varint(value >> 7)
+    fields = (0, number + 1, 1, (SCALE_UP if after > before else SCALE_DOWN) + 1, 0, 0, before + 1, after + 1, len(detail.encode()))
+    body = struct.pack("<4sH3IB", b"DPDH", version, index, 1, dropped, 1) + b"".join(map(varint, fields)) + detail.encode()
     body = body.ljust(RECORD - 4, b"\0")
     return body + struct.pack("<I", zlib.crc32(body))
 

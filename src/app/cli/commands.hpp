@@ -14,6 +14,7 @@ namespace dynaplan::app {
 // Each registers a command, whose callback sets the exit code.
 void add_control_command(CLI::App&, int& exit_code);
 void add_decisions_command(CLI::App&, int& exit_code);
+void add_decisions_list_command(CLI::App& decisions, int& exit_code);
 void add_estimate_command(CLI::App&, int& exit_code);
 void add_forecast_command(CLI::App&, int& exit_code);
 void add_pause_commands(CLI::App&, int& exit_code);

@@ -10,6 +10,8 @@
 #include <nlohmann/json.hpp>
 
 #include "app/serve/status_json.hpp"
+#include "app/usage/history_json.hpp"
+#include "core/text.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/base/json_nearest.hpp"
 
@@ -49,49 +51,88 @@ std::vector<double> numbers_in_query(const net::HttpRequest& request, std::strin
     return numbers;
 }
 
+Result<usage::TimeRange> range_in_query(const net::HttpRequest& request, const char* usual_length,
+                                        double now) {
+    const auto value = [&request](std::string_view name) {
+        const std::string* text = request.query_value(name);
+        return text != nullptr ? std::optional{*text} : std::nullopt;
+    };
+    if (value("last") && value("from")) return failure("last: cannot be combined with from");
+    return usage::range_of({value("last").value_or(usual_length), value("from"), value("to")}, now);
+}
+
+using NamedLedgers = std::vector<std::pair<std::string, std::shared_ptr<const LedgerFile>>>;
+
 // `waiting` counts the answers under way, which share the disk's thread with the writes.
+void answer_from_ledgers(const OperatorScope& scope, const std::shared_ptr<int>& waiting, net::Reply reply,
+                         std::function<std::string(const NamedLedgers&)> read) {
+    constexpr int most_waiting = 4;
+    if (*waiting >= most_waiting)
+        return reply.answer(
+            net::error_response(net::http_status::unavailable, "the ledgers are busy; retry later"));
+    ++*waiting;
+    NamedLedgers ledgers;
+    for (ServedDeployment* deployment : scope.deployments()) {
+        if (deployment->service().leading()) deployment->meter().flush();
+        ledgers.emplace_back(deployment->display_name(), deployment->meter().ledger());
+    }
+    auto answer = std::make_shared<net::Reply>(std::move(reply));
+    boost::asio::post(scope.ledgers, [&io = scope.io, waiting, read = std::move(read),
+                                      ledgers = std::move(ledgers), answer = std::move(answer)]() mutable {
+        boost::asio::post(io, [waiting, answer = std::move(answer), text = read(ledgers)]() mutable {
+            --*waiting;
+            answer->answer({.body = std::move(text)});
+        });
+    });
+}
+
+void answer_history(const OperatorScope& scope, const std::shared_ptr<int>& waiting,
+                    const net::HttpRequest& request, net::Reply reply) {
+    const double now = unix_now();
+    const auto range = range_in_query(request, "24h", now);
+    if (!range)
+        return reply.answer(net::error_response(net::http_status::bad_request, range.error().message));
+    HistoryQuery query{*range, now, asks_for(request, "lines")};
+    if (const std::string* limit = request.query_value("limit"))
+        query.limit = parse_exact<std::size_t>(*limit).value_or(0);
+    if (query.limit == 0 || query.limit > HistoryQuery::most_decisions)
+        return reply.answer(net::error_response(net::http_status::bad_request,
+                                                "limit: must be a whole number from 1 to 100000"));
+    if (scope.deployments().size() != 1)
+        return reply.answer(net::error_response(
+            net::http_status::unprocessable,
+            "name one of the models that dynaplan status lists, or put /deployments/NAME before the path"));
+    answer_from_ledgers(scope, waiting, std::move(reply), [query](const NamedLedgers& ledgers) {
+        return history_json(ledgers.front().first, *ledgers.front().second, query);
+    });
+}
+
 void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waiting,
                   const net::HttpRequest& request, net::Reply reply) {
-    constexpr int most_waiting = 4;
     constexpr std::int64_t most_rows = 100'000;
-    const std::string* last = request.query_value("last");
-    auto period = usage::period_of(last != nullptr ? *last : "7d", unix_now());
-    if (!period)
-        return reply.answer(
-            net::error_response(net::http_status::bad_request, "last: " + period.error().message));
-    period->hourly = asks_for(request, "hourly");
+    const double now = unix_now();
+    const auto range = range_in_query(request, "7d", now);
+    if (!range)
+        return reply.answer(net::error_response(net::http_status::bad_request, range.error().message));
+    usage::Period period = usage::period_of(*range, now);
+    period.hourly = asks_for(request, "hourly");
     const auto what_ifs = usage::what_ifs_of(numbers_in_query(request, "if_slo_attainment"),
                                              numbers_in_query(request, "if_startup_time_s"));
     if (!what_ifs)
         return reply.answer(
             net::error_response(net::http_status::bad_request,
                                 "if_slo_attainment or if_startup_time_s: " + what_ifs.error().message));
-    period->what_ifs = *what_ifs;
-    const std::vector<ServedDeployment*> deployments = scope.deployments();
-    if (period->hourly &&
-        (usage::hour_of(period->end) - period->first_hour) * std::ssize(deployments) > most_rows) {
+    period.what_ifs = *what_ifs;
+    if (period.hourly &&
+        (period.last_hour() - period.first_hour) * std::ssize(scope.deployments()) > most_rows) {
         return reply.answer(
             net::error_response(net::http_status::unprocessable,
                                 "that is more than 100,000 hours; name a deployment, or shorten the period"));
     }
-    if (*waiting >= most_waiting)
-        return reply.answer(
-            net::error_response(net::http_status::unavailable, "the ledgers are busy; retry later"));
-    ++*waiting;
-    std::vector<std::pair<std::string, std::shared_ptr<const LedgerFile>>> ledgers;
-    for (ServedDeployment* deployment : deployments) {
-        if (deployment->service().leading()) deployment->meter().flush();
-        ledgers.emplace_back(deployment->display_name(), deployment->meter().ledger());
-    }
-    auto answer = std::make_shared<net::Reply>(std::move(reply));
-    boost::asio::post(scope.ledgers, [&io = scope.io, waiting, period = *period, ledgers = std::move(ledgers),
-                                      answer = std::move(answer)]() mutable {
+    answer_from_ledgers(scope, waiting, std::move(reply), [period](const NamedLedgers& ledgers) {
         usage::UsageJson json{period};
         for (const auto& [name, ledger] : ledgers) json.add(name, ledger->read(period));
-        boost::asio::post(io, [waiting, answer = std::move(answer), text = json.finish()]() mutable {
-            --*waiting;
-            answer->answer({.body = std::move(text)});
-        });
+        return json.finish();
     });
 }
 
@@ -195,6 +236,10 @@ void add_operator_routes(const AddRoute& add, const OperatorScope& scope) {
     add("GET", "/v1/usage",
         [scope, waiting = std::make_shared<int>(0)](const auto& request, const auto&, net::Reply reply) {
             answer_usage(scope, waiting, request, std::move(reply));
+        });
+    add("GET", "/v1/history",
+        [scope, waiting = std::make_shared<int>(0)](const auto& request, const auto&, net::Reply reply) {
+            answer_history(scope, waiting, request, std::move(reply));
         });
     const auto pause = [scope](const auto& request, const auto&, net::Reply reply) {
         answer_pause(scope, request, std::move(reply));

@@ -2,6 +2,7 @@
 //
 //     GET    /v1/status   a row for each
 //     GET    /v1/usage    the sums of their ledgers
+//     GET    /v1/history  the past of one of them
 //     PUT    /v1/pause    {"replicas": 4, "duration_s": 7200}
 //     DELETE /v1/pause
 //

@@ -326,6 +326,7 @@ void ServedDeployment::after_change() {
             log_of(name_, line.warning ? spdlog::level::warn : spdlog::level::info,
                    (earlier ? "before this start: " : "") + line.text, line.record_json);
     }
+    meter_->note(decision_notes_.update(*service_, clock_->wall_ms()));
     if (on_change) on_change();
     arm();
 }

@@ -30,6 +30,7 @@
 #include "app/config/config_load.hpp"
 #include "app/serve/serve_clock.hpp"
 #include "app/serve/serve_journal.hpp"
+#include "app/usage/decision_notes.hpp"
 #include "app/usage/usage_meter.hpp"
 #include "app/watch/decision_lines.hpp"
 #include "app/watch/run_watch.hpp"
@@ -168,6 +169,7 @@ private:
     std::unique_ptr<observe::JournalFolder> folder_;
     std::optional<runtime::News> news_;
     DecisionLines decision_lines_;
+    DecisionNotes decision_notes_;
     std::int64_t begun_wall_ms_ = 0;
     bool logged_decision_ = false;
     std::optional<RunWatch> watch_;

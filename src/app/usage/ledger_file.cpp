@@ -1,6 +1,7 @@
 #include "app/usage/ledger_file.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <filesystem>
 
 #include <sys/stat.h>
@@ -18,10 +19,17 @@ constexpr RecordRing<usage::Hour>::Format ledger_format{usage::encode_record, us
 constexpr RecordRing<backtest::Block>::Format history_format{
     backtest::encode_record, backtest::decode_record, backtest::history_days* backtest::blocks_per_day,
     backtest::blocks_per_day + backtest::blocks_per_day / 12, backtest::blocks_per_day / 24};
+constexpr RecordRing<usage::DecisionBlock>::Format decisions_format{
+    usage::encode_decisions, usage::decode_decisions, history_format.records, history_format.kept_in_memory,
+    history_format.per_hour};
 
-std::optional<std::string> history_path_of(const std::optional<std::string>& ledger) {
+std::int64_t last_block_of(const usage::TimeRange& range) {
+    return backtest::block_of(std::nextafter(range.to, 0.0));
+}
+
+std::optional<std::string> path_beside(const std::optional<std::string>& ledger, const char* extension) {
     if (!ledger) return std::nullopt;
-    return ledger->substr(0, ledger->rfind(".ledger")) + ".load";
+    return ledger->substr(0, ledger->rfind(".ledger")) + extension;
 }
 
 }  // namespace
@@ -43,9 +51,23 @@ std::string ledger_path_of(const std::string& journal_dir) {
 }
 
 LedgerFile::LedgerFile(const std::optional<std::string>& path)
-    : hours_{path, ledger_format}, history_{history_path_of(path), history_format} {}
+    : hours_{path, ledger_format},
+      history_{path_beside(path, ".load"), history_format},
+      decisions_{path_beside(path, ".decided"), decisions_format} {}
 
-std::string LedgerFile::add(std::span<const usage::Sample> samples) {
+std::string LedgerFile::add_decisions(std::span<const usage::PastDecision> decisions) {
+    if (decisions.empty() && !decisions_.has_unwritten()) return {};
+    return decisions_.update([&](usage::DecisionHistory& history, const auto& load) {
+        for (const usage::PastDecision& decision : decisions) {
+            const std::int64_t block = backtest::block_of(decision.unix_s());
+            load(block, block);
+            usage::record(history, decision);
+        }
+    });
+}
+
+std::string LedgerFile::add(std::span<const usage::Sample> samples,
+                            std::span<const usage::PastDecision> decisions) {
     const std::string of_hours = hours_.update([&](usage::Hours& hours, const auto& load) {
         for (const usage::Sample& sample : samples) {
             const double from =
@@ -60,7 +82,10 @@ std::string LedgerFile::add(std::span<const usage::Sample> samples) {
             usage::record(history, sample);
         }
     });
-    const std::string& trouble = of_hours.empty() ? of_history : of_hours;
+    const std::string of_decisions = add_decisions(decisions);
+    const std::string& trouble = !of_hours.empty()     ? of_hours
+                                 : !of_history.empty() ? of_history
+                                                       : of_decisions;
     return trouble.empty()
                ? ""
                : trouble + "; new hours stay in memory until it can be written, and a restart loses them";
@@ -70,12 +95,25 @@ usage::Excerpt LedgerFile::read(const usage::Period& period) const {
     usage::Excerpt excerpt;
     if (!hours_.has_file())
         excerpt.warnings.emplace_back("there is no journal.dir, so the ledger begins anew with each start");
-    excerpt.hours =
-        hours_.read(period.first_hour, usage::hour_of(period.end), "no data for", excerpt.warnings);
+    excerpt.hours = hours_.read(period.first_hour, period.last_hour(), "no data for", excerpt.warnings);
     excerpt.history =
-        history_.read(period.first_hour * history_format.per_hour, backtest::block_of(period.end),
-                      "no load history in at least", excerpt.warnings);
+        read_load({static_cast<double>(period.first_hour) * usage::hour_s, period.end}, excerpt.warnings);
     return excerpt;
+}
+
+backtest::History LedgerFile::read_load(const usage::TimeRange& range,
+                                        std::vector<std::string>& warnings) const {
+    return history_.read(backtest::block_of(range.from), last_block_of(range), "no load history in at least",
+                         warnings);
+}
+
+usage::DecisionHistory LedgerFile::read_decisions(const usage::TimeRange& range,
+                                                  std::vector<std::string>& warnings) const {
+    if (!decisions_.has_file())
+        warnings.emplace_back(
+            "there is no journal.dir, so the history covers about a day, and a restart loses it");
+    return decisions_.read(backtest::block_of(range.from), last_block_of(range),
+                           "decisions may be missing in at least", warnings);
 }
 
 }  // namespace dynaplan::app

@@ -1,11 +1,14 @@
-// A deployment's ledger and load history on disk (proto/ledger.md). Calls block. One thread at a time.
+// A deployment's ledger, load history and decision history on disk (proto/ledger.md). Calls block. One thread
+// at a time.
 #pragma once
 
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "app/usage/record_ring.hpp"
+#include "usage/decision_history.hpp"
 #include "usage/summary_json.hpp"
 
 namespace dynaplan::app {
@@ -20,12 +23,20 @@ public:
     explicit LedgerFile(const std::optional<std::string>& path);
 
     // Returns what went wrong, or nothing. Hours that cannot be written stay in memory until they can.
-    [[nodiscard]] std::string add(std::span<const usage::Sample>);
+    [[nodiscard]] std::string add(std::span<const usage::Sample>, std::span<const usage::PastDecision>);
     [[nodiscard]] usage::Excerpt read(const usage::Period&) const;
+    // These return the blocks that overlap the range, and add to `warnings`.
+    [[nodiscard]] backtest::History read_load(const usage::TimeRange&,
+                                              std::vector<std::string>& warnings) const;
+    [[nodiscard]] usage::DecisionHistory read_decisions(const usage::TimeRange&,
+                                                        std::vector<std::string>& warnings) const;
 
 private:
+    [[nodiscard]] std::string add_decisions(std::span<const usage::PastDecision>);
+
     RecordRing<usage::Hour> hours_;
     RecordRing<backtest::Block> history_;
+    RecordRing<usage::DecisionBlock> decisions_;
 };
 
 }  // namespace dynaplan::app

@@ -20,7 +20,7 @@
 
 namespace dynaplan::app {
 
-// A Record has an `index` and the time `counted_until`.
+// A Record has an `index` and `counted_until`, which grows with each change.
 template <class Record>
 class RecordRing {
 public:
@@ -86,6 +86,7 @@ public:
         return records;
     }
 
+    [[nodiscard]] bool has_unwritten() const { return !unwritten_.empty(); }
     [[nodiscard]] bool has_file() const { return path_.has_value(); }
 
 private:

@@ -9,10 +9,11 @@ namespace dynaplan::app {
 
 namespace {
 
-// Their paths, by deployment.
-std::map<std::string, std::string> ledgers_in(const std::string& journal_dir) {
+using LedgerPaths = std::map<std::string, std::string>;  // by deployment
+
+LedgerPaths ledgers_in(const std::string& journal_dir) {
     namespace fs = std::filesystem;
-    std::map<std::string, std::string> ledgers;
+    LedgerPaths ledgers;
     std::error_code error;
     for (fs::directory_iterator at{journal_dir, error}; !error && at != fs::directory_iterator{};
          at.increment(error)) {
@@ -23,22 +24,41 @@ std::map<std::string, std::string> ledgers_in(const std::string& journal_dir) {
     return ledgers;
 }
 
+std::string choice_among(const LedgerPaths& ledgers) {
+    std::string names;
+    for (const auto& [name, path] : ledgers) names += (names.empty() ? "" : ", ") + name;
+    return "choose one of: " + names;
+}
+
+Result<LedgerPaths> chosen_ledgers(const std::string& journal_dir,
+                                   const std::optional<std::string>& deployment) {
+    LedgerPaths ledgers = ledgers_in(journal_dir);
+    if (ledgers.empty())
+        return failure(journal_dir + ": has no ledger; name the journal.dir of a planner that has run");
+    if (!deployment) return ledgers;
+    const auto found = ledgers.find(*deployment);
+    if (found == ledgers.end())
+        return failure(journal_dir + ": has no ledger of '" + *deployment + "'; " + choice_among(ledgers));
+    return LedgerPaths{*found};
+}
+
 }  // namespace
 
 Result<std::string> stored_usage(const std::string& journal_dir, const std::optional<std::string>& deployment,
                                  const usage::Period& period) {
-    const std::map<std::string, std::string> ledgers = ledgers_in(journal_dir);
-    if (ledgers.empty())
-        return failure(journal_dir + ": has no ledger; name the journal.dir of a planner that has run");
+    const Result<LedgerPaths> ledgers = chosen_ledgers(journal_dir, deployment);
+    if (!ledgers) return tl::unexpected{ledgers.error()};
     usage::UsageJson json{period};
-    std::string names;
-    for (const auto& [name, path] : ledgers) {
-        names += (names.empty() ? "" : ", ") + name;
-        if (name == deployment.value_or(name)) json.add(name, LedgerFile{path}.read(period));
-    }
-    if (deployment && !ledgers.contains(*deployment))
-        return failure(journal_dir + ": has no ledger of '" + *deployment + "'; choose one of: " + names);
+    for (const auto& [name, path] : *ledgers) json.add(name, LedgerFile{path}.read(period));
     return json.finish();
+}
+
+Result<std::string> stored_history(const std::string& journal_dir,
+                                   const std::optional<std::string>& deployment, const HistoryQuery& query) {
+    const Result<LedgerPaths> ledgers = chosen_ledgers(journal_dir, deployment);
+    if (!ledgers) return tl::unexpected{ledgers.error()};
+    if (ledgers->size() > 1) return failure(journal_dir + ": has several models; " + choice_among(*ledgers));
+    return history_json(ledgers->begin()->first, LedgerFile{ledgers->begin()->second}, query);
 }
 
 }  // namespace dynaplan::app

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "app/usage/history_json.hpp"
 #include "core/result.hpp"
 #include "usage/summary_json.hpp"
 
@@ -14,5 +15,9 @@ namespace dynaplan::app {
 [[nodiscard]] Result<std::string> stored_usage(const std::string& journal_dir,
                                                const std::optional<std::string>& deployment,
                                                const usage::Period&);
+// The answer of /v1/history. Also fails if there are several deployments, and none is named.
+[[nodiscard]] Result<std::string> stored_history(const std::string& journal_dir,
+                                                 const std::optional<std::string>& deployment,
+                                                 const HistoryQuery&);
 
 }  // namespace dynaplan::app

@@ -51,7 +51,8 @@ void UsageMeter::observe(Moment now, const std::optional<usage::Rates>& rates, b
         if (gpu_changes_.size() == most_gpu_changes) gpu_changes_.pop_front();
         gpu_changes_.emplace_back(now.unix_s, rates->gpus);
     }
-    if (now.steady_s - written_at_ < write_interval_s) return;
+    const bool decided = !waiting_decisions_.empty() && writes_ == 0;
+    if (!decided && now.steady_s - written_at_ < write_interval_s) return;
     written_at_ = now.steady_s;
     if (writes_ > 0) {
         if (trouble_.empty()) trouble_ = "the disk does not answer; new samples wait in memory";
@@ -64,6 +65,11 @@ void UsageMeter::observe(Moment now, const std::optional<usage::Rates>& rates, b
     if (!counted_ || (summarized_at_ && now.steady_s - *summarized_at_ < summary_interval_s)) return;
     summarized_at_ = now.steady_s;
     summarize_last_day(now.unix_s);
+}
+
+void UsageMeter::note(const std::vector<usage::PastDecision>& decisions) {
+    if (waiting_decisions_.size() < most_waiting)
+        waiting_decisions_.insert(waiting_decisions_.end(), decisions.begin(), decisions.end());
 }
 
 void UsageMeter::summarize_last_day(double unix_s) {
@@ -79,7 +85,7 @@ std::future<void> UsageMeter::flush() { return write(waiting_.size()); }
 
 std::future<void> UsageMeter::write(std::size_t samples) {
     const auto done = std::make_shared<std::promise<void>>();
-    if (samples == 0 && writes_ == 0) {
+    if (samples == 0 && waiting_decisions_.empty() && writes_ == 0) {
         done->set_value();
         return done->get_future();
     }
@@ -88,8 +94,9 @@ std::future<void> UsageMeter::write(std::size_t samples) {
     waiting_.erase(waiting_.begin(), end);
     std::future<void> future = done->get_future();
     ++writes_;
-    parts_.to_disk([this, ledger = ledger_, to_loop = parts_.to_loop, done, batch = std::move(batch)] {
-        to_loop([this, trouble = ledger->add(batch)] {
+    parts_.to_disk([this, ledger = ledger_, to_loop = parts_.to_loop, done, batch = std::move(batch),
+                    decisions = std::exchange(waiting_decisions_, {})] {
+        to_loop([this, trouble = ledger->add(batch, decisions)] {
             --writes_;
             if (std::exchange(trouble_, trouble) == trouble) return;
             parts_.log(!trouble.empty(), "ledger: " + (trouble.empty() ? "it is written again" : trouble));

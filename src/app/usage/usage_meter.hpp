@@ -34,6 +34,8 @@ public:
     };
     // Call about once a second, and after a change of the fleet.
     void observe(Moment, const std::optional<usage::Rates>&, bool leading);
+    // They are written with the next observation.
+    void note(const std::vector<usage::PastDecision>&);
     // Writes all that was observed. The future is ready when that is done.
     std::future<void> flush();
 
@@ -63,6 +65,7 @@ private:
     Moment last_;
     bool counted_ = false;  // since the start
     std::vector<usage::Sample> waiting_;
+    std::vector<usage::PastDecision> waiting_decisions_;
     double written_at_ = 0.0;
     int writes_ = 0;  // under way
     usage::Totals totals_;

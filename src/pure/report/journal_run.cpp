@@ -27,8 +27,32 @@ std::string segment_name(const wire::JournalHeader& header) {
 
 }  // namespace
 
+void JournalRun::limit_to(double from, double to) {
+    place_ = Place::before_period;
+    from_ = from;
+    to_ = to;
+}
+
+void JournalRun::finish() {
+    if (collector_ && place_ == Place::before_period) collector_ = Collector::after(*collector_, {});
+    if (collector_ && collector_->empty() && to_) planner_.reset();
+}
+
+// The time before the period is collected too, because it has the settings and the engines' cards.
+bool JournalRun::advance_to(TimePoint at) {
+    if (!to_ || !unix_offset_) return true;
+    const double unix_s = seconds_of(at) + *unix_offset_;
+    if (place_ == Place::before_period && unix_s >= from_) {
+        collector_ = Collector::after(*collector_, {});
+        place_ = Place::in_period;
+    }
+    if (unix_s >= *to_) place_ = Place::after_period;
+    return place_ != Place::after_period;
+}
+
 Result<void> JournalRun::open(std::string_view segment, bool last) {
     reader_.reset();
+    if (place_ == Place::after_period) return {};
     auto reader = wire::JournalReader::open(segment);
     if (!reader) return tl::unexpected{reader.error()};
     const wire::JournalHeader& header = reader->header();
@@ -53,6 +77,7 @@ Result<void> JournalRun::open(std::string_view segment, bool last) {
 
 JournalRun::Status JournalRun::read(std::size_t records) {
     for (std::size_t i = 0; i < records; ++i) {
+        if (place_ == Place::after_period) return Status::end;
         const auto item = reader_->next(event_);
         if (!item) return damaged(item.error().message);
         switch (item->kind) {
@@ -60,6 +85,7 @@ JournalRun::Status JournalRun::read(std::size_t records) {
                 if (!is_time(event_.at))
                     return damaged("journal offset " + std::to_string(item->offset) +
                                    ": event timestamp exceeds 1e11 s");
+                if (!advance_to(event_.at)) break;
                 collector_->take(event_);
                 if (planner_) learn(event_);
                 break;

@@ -32,6 +32,10 @@ public:
         damaged,  // problem() says where; go on with the next segment
     };
 
+    // Leaves out what lies outside of these Unix times. Call it first, and finish() after the last segment.
+    void limit_to(double from, double to);
+    void finish();
+
     // `segment` must outlive the reading of it. `last`: no other follows; only its models are wanted.
     Result<void> open(std::string_view segment, bool last);
     // Reads up to `records` events and effects.
@@ -50,6 +54,10 @@ public:
     [[nodiscard]] std::optional<double> unix_offset() const { return unix_offset_; }
 
 private:
+    enum class Place : std::uint8_t { before_period, in_period, after_period };
+
+    // Returns false once the period is over.
+    bool advance_to(TimePoint);
     void take_checkpoint(const wire::JournalItem&);
     void take_effect(const wire::JournalItem&);
     void learn(const Event&);
@@ -60,6 +68,9 @@ private:
     std::optional<Collector> collector_;
     std::optional<plan::Planner> planner_;  // for its models alone
     TimePoint learnt_at_{};
+    Place place_ = Place::in_period;
+    double from_ = 0.0;
+    std::optional<double> to_;
     bool last_segment_ = false;
     Event event_;
     std::string config_json_;  // of the newest header

@@ -4,11 +4,8 @@
 #include <cmath>
 #include <utility>
 
-#include "usage/ledger_record.hpp"
 #include "wire/base/date_time.hpp"
-#include "wire/base/json_nearest.hpp"
 #include "wire/step/figures.hpp"
-#include "wire/trace/history_scope.hpp"
 
 namespace dynaplan::usage {
 
@@ -127,12 +124,10 @@ void write_settings(wire::JsonWriter& w, const backtest::Baselines& baselines) {
 
 }  // namespace
 
-Result<Period> period_of(std::string_view last, double end) {
-    constexpr double longest_s = static_cast<double>(kept_days) * 24.0 * hour_s;
-    const double length = wire::parse_duration(last).value_or(0.0);
-    if (!(length > 0.0 && length <= longest_s))
-        return failure(wire::in_quotes(last) + " is not a duration of up to 400 days, such as 12h or 7d");
-    return Period{hour_of(std::max(0.0, end - length)), end};
+std::int64_t Period::last_hour() const { return static_cast<std::int64_t>(std::ceil(end / hour_s)) - 1; }
+
+Period period_of(const TimeRange& range, double now) {
+    return {hour_of(range.from), std::min(now, hour_s * std::ceil(range.to / hour_s))};
 }
 
 UsageJson::UsageJson(Period period) : period_{std::move(period)} {
@@ -177,7 +172,7 @@ void UsageJson::write_gaps(const Hours& hours) {
 
 void UsageJson::write_hours(const Hours& hours) {
     w_.key("hourly").begin_array();
-    for (std::int64_t index = period_.first_hour; index <= hour_of(period_.end); ++index) {
+    for (std::int64_t index = period_.first_hour; index <= period_.last_hour(); ++index) {
         const auto found = hours.find(index);
         w_.begin_object().member("from", hour_text(index));
         write_totals(w_, found != hours.end() ? found->second.totals : Totals{});

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/result.hpp"
 #include "usage/summary.hpp"
+#include "usage/time_range.hpp"
 #include "wire/base/json_writer.hpp"
 
 namespace dynaplan::usage {
@@ -16,9 +16,11 @@ struct Period {
     double end = 0.0;
     bool hourly = false;  // the answer lists each hour
     std::vector<WhatIf> what_ifs{};
+
+    [[nodiscard]] std::int64_t last_hour() const;
 };
-// `last` is a duration such as 7d. The period begins with the hour into which that time falls.
-[[nodiscard]] Result<Period> period_of(std::string_view last, double end);
+// A ledger has only sums by the hour, so the range grows to whole hours. It still ends by `now`.
+[[nodiscard]] Period period_of(const TimeRange&, double now);
 
 struct Excerpt {
     Hours hours;

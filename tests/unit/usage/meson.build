@@ -1,1 +1,2 @@
-test('usage', executable('usage_test', 'usage_test.cpp', dependencies: [usage_dep, json_dep, test_dep]), suite: 'unit')
+test('usage', executable('usage_test', 'usage_test.cpp', 'decision_history_test.cpp',
+  dependencies: [usage_dep, json_dep, test_dep]), suite: 'unit')

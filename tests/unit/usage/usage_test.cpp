@@ -288,7 +288,7 @@ TEST_CASE("usage: a full record fits, and every changed byte is noticed") {
 TEST_CASE("usage: the answer shows a loss, gaps, and what is unknown") {
     Rates unmeasured = fleet_of(1, 1);
     unmeasured.cost_per_hour = unmeasured.role.decode.need = std::nullopt;
-    UsageJson json{period_of("4h", noon + 3 * hour_s).value()};
+    UsageJson json{period_of(range_of({"4h"}, noon + 3 * hour_s).value(), noon + 3 * hour_s)};
     json.add("idle", {hours_of({{noon, noon + hour_s, fleet_of(4, 0.5)}}), {}});
     json.add("classic", {hours_of({{noon, noon + hour_s, unmeasured}}), {}});
     const auto answer = nlohmann::json::parse(json.finish());
@@ -302,7 +302,7 @@ TEST_CASE("usage: the answer shows a loss, gaps, and what is unknown") {
     CHECK(answer["total"]["saved_gpu_hours"].get<double>() == doctest::Approx(-6));
     CHECK(answer["total"]["reliable"] == false);
     CHECK(answer["total"]["cost_per_million_tokens"] == idle["cost_per_million_tokens"]);
-    for (const char* last : {"", "7", "0d", "401d", "week"}) CHECK(!period_of(last, noon));
+    for (const char* last : {"", "7", "0d", "401d", "week"}) CHECK(!range_of({last}, noon));
 }
 
 }  // namespace

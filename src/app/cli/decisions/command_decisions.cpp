@@ -232,10 +232,11 @@ void add_decisions_command(CLI::App& app, int& exit_code) {
     add_watch(*command, exit_code);
     add_wait(*command, exit_code);
     add_show(*command, exit_code);
+    add_decisions_list_command(*command, exit_code);
     add_settle(*command, exit_code, true);
     add_settle(*command, exit_code, false);
     command->footer(
-        "Prints one line per decision: text on a terminal, otherwise JSON.\n"
+        "Prints one line per decision: text on a terminal, otherwise JSON. list prints a table.\n"
         "Exit codes: 0 done, 1 failed, 2 invalid usage, 4 timed out, 130 interrupted.\n"
         "Examples:\n"
         "  dynaplan decisions watch --exec ./scale.sh\n"

@@ -1,5 +1,4 @@
 // `dynaplan usage`: what each model cost and saved in a period.
-#include <chrono>
 #include <cmath>
 #include <memory>
 
@@ -10,7 +9,9 @@
 #include "app/cli/operate/planner_client.hpp"
 #include "app/cli/operate/text_table.hpp"
 #include "app/cli/operate/what_if_flags.hpp"
+#include "app/cli/period_flags.hpp"
 #include "app/usage/stored_usage.hpp"
+#include "wire/base/date_time.hpp"
 #include "wire/step/figures.hpp"
 
 namespace dynaplan::app {
@@ -22,7 +23,7 @@ using nlohmann::ordered_json;
 struct UsageOptions {
     ModelOptions target;
     std::optional<std::string> journal;
-    std::string last = "7d";
+    usage::RangeRequest period{"7d"};
     WhatIfFlags what_ifs;
     bool hourly = false;
     bool json = false;
@@ -139,30 +140,46 @@ std::string usage_csv(const ordered_json& usage, bool hourly) {
     return head + '\n' + lines;
 }
 
-PlannerAnswer ask_for_usage(const UsageOptions& options) {
+// Earlier releases ignore `from` and `to`.
+bool ignores_times(const ordered_json& answer, const usage::RangeRequest& asked,
+                   const usage::Period& period) {
+    const auto start_of = [](std::int64_t hour) {
+        return wire::utc_text(hour * std::llround(usage::hour_s));
+    };
+    return (asked.has_times() && answer.value("from", "") != start_of(period.first_hour)) ||
+           (asked.to && answer.value("to", "") > start_of(period.last_hour() + 1));
+}
+
+PlannerAnswer ask_for_usage(const UsageOptions& options, const usage::TimeRange& range,
+                            const usage::Period& period) {
     std::string asked;
     for (const double percent : options.what_ifs.slo_attainments)
         asked += "&if_slo_attainment=" + std::to_string(percent);
     for (const double seconds : options.what_ifs.startups_s)
         asked += "&if_startup_time_s=" + std::to_string(seconds);
     PlannerAnswer answer = call_planner(
-        options.target, "GET", "/v1/usage?last=" + options.last + (options.hourly ? "&hourly" : "") + asked);
+        options.target, "GET",
+        "/v1/usage?" + period_query(options.period, range) + (options.hourly ? "&hourly" : "") + asked);
     if (answer && !asked.empty() && !answer->at("total").contains("what_if"))
         return tl::unexpected{CommandFailure{
             exit_code::failed, "this planner is too old for --if-slo-attainment and --if-startup-time"}};
+    if (answer && ignores_times(*answer, options.period, period))
+        return tl::unexpected{
+            CommandFailure{exit_code::failed, "this planner is too old for --from and --to"}};
     return answer;
 }
 
 PlannerAnswer read_usage(const UsageOptions& options) {
-    auto period =
-        usage::period_of(options.last, Seconds{std::chrono::system_clock::now().time_since_epoch()}.count());
-    if (!period) return tl::unexpected{CommandFailure{exit_code::usage, "--last: " + period.error().message}};
-    period->hourly = options.hourly;
+    const double now = present_unix_s();
+    const auto range = usage::range_of(options.period, now);
+    if (!range) return tl::unexpected{CommandFailure{exit_code::usage, "--" + range.error().message}};
+    usage::Period period = usage::period_of(*range, now);
+    period.hourly = options.hourly;
     const auto what_ifs = options.what_ifs.read();
     if (!what_ifs) return tl::unexpected{CommandFailure{exit_code::usage, what_ifs.error().message}};
-    period->what_ifs = *what_ifs;
-    if (!options.journal) return ask_for_usage(options);
-    const Result<std::string> text = stored_usage(*options.journal, options.target.name(), *period);
+    period.what_ifs = *what_ifs;
+    if (!options.journal) return ask_for_usage(options, *range, period);
+    const Result<std::string> text = stored_usage(*options.journal, options.target.name(), period);
     if (!text) return tl::unexpected{CommandFailure{exit_code::failed, text.error().message}};
     return ordered_json::parse(*text);
 }
@@ -188,9 +205,7 @@ void add_usage_command(CLI::App& app, int& exit_code) {
     CLI::App* command = app.add_subcommand("usage", "Show what each model cost and saved in a period");
     const auto options = std::make_shared<UsageOptions>();
     options->target.add_to(*command);
-    command->add_option("--last", options->last, "Length of the period, up to 400d")
-        ->type_name("DURATION")
-        ->capture_default_str();
+    add_period_flags(*command, options->period, "Length of the period, up to 400d");
     command
         ->add_option("--journal", options->journal,
                      "Read the ledgers of this journal.dir instead of asking a planner")
@@ -207,6 +222,7 @@ void add_usage_command(CLI::App& app, int& exit_code) {
         "Exit codes: 0 done, 1 unreachable or no ledger, 2 invalid usage or unknown model.\n"
         "Examples:\n"
         "  dynaplan usage --last 7d\n"
+        "  dynaplan usage --from 2026-03-01 --to 2026-04-01    the period grows to whole hours\n"
         "  dynaplan usage chat --last 30d --hourly --csv\n"
         "  dynaplan usage --if-slo-attainment 95 --if-startup-time 10\n"
         "  dynaplan usage --journal journal");

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "app/cli/commands.hpp"
+#include "app/cli/period_flags.hpp"
 #include "app/cli/replay/report_files.hpp"
 
 namespace dynaplan::app {
@@ -18,13 +19,12 @@ void add_report_command(CLI::App& app, int& exit_code) {
     report->add_option("--csv", a->csv, "Write the time series as CSV files to this directory")
         ->type_name("DIR");
     report->add_option("--jsonl", a->jsonl, "Write the time series as JSON Lines")->type_name("FILE");
-    report->add_option("--last", a->last, "Period of the table of costs, which comes from the ledger")
-        ->type_name("DURATION")
-        ->capture_default_str();
+    add_period_flags(*report, a->period, "Period of the table of costs, which comes from the ledger");
     const auto deployment = std::make_shared<std::optional<std::string>>();
     report->add_option("--deployment", *deployment, "Deployment name (default: the costs of all deployments)")
         ->type_name("NAME");
     report->footer(
+        "With --from or --to, the whole report covers that period, and includes the stored history.\n"
         "Exit codes: 0 done, 1 read or write error, 2 invalid usage, 130 interrupted.\n"
         "Examples:\n"
         "  dynaplan report run.journal --out report.html\n"

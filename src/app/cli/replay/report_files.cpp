@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "app/cli/commands.hpp"
+#include "app/cli/period_flags.hpp"
 #include "app/input/files.hpp"
 #include "app/input/journal_files.hpp"
 #include "app/input/mapped_segment.hpp"
@@ -75,19 +75,24 @@ Result<void> write_page(const ReportRequest& a, const std::string& data) {
     return {};
 }
 
-// What the directory of a journal adds to the page's data: the deployment's name, and its costs.
-std::string ledger_members(const std::vector<std::string>& journals, const usage::Period& period) {
+// What the directory of a journal adds to the page's data: the deployment's name, its costs and its history.
+std::string ledger_members(const ReportRequest& a, const HistoryQuery& query) {
     std::error_code error;
-    const fs::path folder = fs::canonical(journals.front(), error);
-    if (journals.size() != 1 || !fs::is_directory(folder, error)) return {};
+    const fs::path folder = fs::canonical(a.journals.front(), error);
+    if (a.journals.size() != 1 || !fs::is_directory(folder, error)) return {};
     std::string members;
     if (fs::is_directory(folder.parent_path() / "_budget", error))
         wire::append_json_text(members = R"(,"deployment":)", folder.filename().string());
-    const Result<std::string> costs = stored_usage(folder, std::nullopt, period);
+    if (a.period.has_times()) {
+        if (const auto history = stored_history(folder, std::nullopt, query))
+            members += R"(,"history":)" + *history;
+    }
+    const Result<std::string> costs =
+        stored_usage(folder, std::nullopt, usage::period_of(query.range, query.now));
     return costs ? members + R"(,"usage":)" + *costs : members;
 }
 
-Result<void> write_all(const ReportRequest& a, const report::RunPicture& run, const usage::Period& period) {
+Result<void> write_all(const ReportRequest& a, const report::RunPicture& run, const HistoryQuery& query) {
     if (a.csv) {
         if (const auto written = write_tables(*a.csv, run); !written) return written;
     }
@@ -96,7 +101,7 @@ Result<void> write_all(const ReportRequest& a, const report::RunPicture& run, co
     }
     if (!a.out) return {};
     std::string data = report::page_data(run);
-    data.insert(data.rfind('}'), ledger_members(a.journals, period));
+    data.insert(data.rfind('}'), ledger_members(a, query));
     return write_page(a, data);
 }
 
@@ -129,12 +134,12 @@ std::string overwritten(const ReportRequest& a, const std::vector<JournalSegment
 }  // namespace
 
 int write_report(const ReportRequest& a) {
-    const auto period =
-        usage::period_of(a.last, Seconds{std::chrono::system_clock::now().time_since_epoch()}.count());
-    if (!period) return tell_failure("report", "--last: " + period.error().message, exit_code::usage);
+    const double now = present_unix_s();
+    const auto range = usage::range_of(a.period, now);
+    if (!range) return tell_failure("report", "--" + range.error().message, exit_code::usage);
     if (const auto deployments = deployments_in(a.journals.front());
         a.journals.size() == 1 && !deployments.empty())
-        return write_overview(a, deployments, *period);
+        return write_overview(a, deployments, usage::period_of(*range, now));
     const auto segments = find_journal(a.journals);
     if (!segments) return tell_failure("report", segments.error().message);
     if (const std::string path = overwritten(a, *segments); !path.empty())
@@ -143,6 +148,7 @@ int write_report(const ReportRequest& a) {
     watch_interrupt();
     Progress progress;
     report::JournalRun journal;
+    if (a.period.has_times()) journal.limit_to(range->from, range->to);
     bool whole = true;
     for (const JournalSegment& segment : *segments) {
         whole = read_segment(segment, &segment == &segments->back(), journal, progress) && whole;
@@ -150,14 +156,22 @@ int write_report(const ReportRequest& a) {
     }
     progress.clear();
     if (journal.collector() == nullptr) return exit_code::failed;
-    if (journal.collector()->empty()) std::fprintf(stderr, "warning: the journal contains no events\n");
+    if (a.period.has_times() && !journal.unix_offset())
+        return tell_failure("report", "this journal has no dates; leave out --from and --to",
+                            exit_code::usage);
+    journal.finish();
+    if (journal.collector()->empty())
+        std::fprintf(stderr, "warning: the journal contains no events%s\n",
+                     a.period.has_times() ? " in this period" : "");
 
     std::vector<std::string> notes = journal.notes();
     tell_lines("warning: ", notes);
     if (!whole) notes.emplace_back("Part of the journal could not be read and is omitted.");
     const report::RunPicture picture{*journal.collector(), journal.models(), journal.program_version(),
                                      journal.unix_offset(), std::move(notes)};
-    if (const auto written = write_all(a, picture, *period); !written)
+    const HistoryQuery query{
+        .range = *range, .now = now, .lines = true, .limit = report::DecisionLog::entries_most};
+    if (const auto written = write_all(a, picture, query); !written)
         return tell_failure("report", written.error().message);
     return whole ? exit_code::done : exit_code::failed;
 }

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "usage/time_range.hpp"
+
 namespace dynaplan::app {
 
 struct ReportRequest {
@@ -14,7 +16,7 @@ struct ReportRequest {
     std::optional<std::string> csv;     // folder
     std::optional<std::string> jsonl;   // file
     bool quiet = false;                 // standard output belongs to somebody else
-    std::string last = "30d";           // the period of the costs
+    usage::RangeRequest period{"30d"};  // of the costs; if it has times, of the whole report
 };
 
 // Exit code: 0 done, 1 something could not be read or written, 2 an output is an input, 130 interrupted.
