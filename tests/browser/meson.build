@@ -9,3 +9,5 @@ test('pools in a browser', find_program('python3'), suite: 'integration', timeou
   args: [files('pools_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
 test('overview in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
   args: [files('overview_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
+test('history in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
+  args: [files('history_test.py'), dynaplan, meson.project_build_root() / 'pictures'])

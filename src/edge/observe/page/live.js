@@ -15,6 +15,8 @@ class Live {
     this.report = null;  // what drawReport gave
     this.state = null;  // the newest one
     this.data = null;  // the newest response of /v1/run, also while the charts are paused
+    this.earlier = [];  // the last stored decisions before the data begin
+    this.past = new HistoryView(() => this.paused);
     this.heard = Date.now();
     this.connected = false;
     this.paused = false;
@@ -37,7 +39,11 @@ class Live {
     };
     const span = document.getElementById('span');
     span.hidden = false;
-    span.onchange = () => this.zoom();
+    span.onchange = () => {
+      this.past.followMenu();
+      if (this.data) this.take(this.data);
+      this.zoom();
+    };
     document.addEventListener('visibilitychange', () => this.refresh());
     setInterval(() => this.show(), 1000);
     followUsage();
@@ -87,18 +93,25 @@ class Live {
     if (newest.state !== 'published') last.outcome = newest.state;
   }
 
+  async readEarlier(begin) {
+    const answer = await fetchJson(`v1/history?last=32d&to=${begin}&limit=${OVERVIEW_ROWS}`);
+    this.earlier = answer?.deployments[0].decisions ?? [];
+    writeRecentDecisions(new Run(this.data), this.earlier);
+  }
+
   take(data) {
+    if (data.run.from !== this.data?.run.from) this.readEarlier(data.run.from);
     this.addPublication(data);
     this.data = data;
-    writeRecentDecisions(new Run(data));
-    if (this.paused) return;
+    writeRecentDecisions(new Run(data), this.earlier);
+    if (this.paused || this.past.period) return;
     if (this.report) return this.report.take(data);
     this.report = drawReport(data, 'totals');
     this.zoom();
   }
 
   zoom() {
-    if (!this.report) return;
+    if (!this.report || this.past.period) return;
     this.report.run.time.span = 1000 * Number(document.getElementById('span').value) || null;
     this.report.run.time.zoom(null);
     this.report.redraw();
@@ -113,7 +126,7 @@ class Live {
   name() {
     if (!this.connected) return this.state ? 'disconnected' : Date.now() - this.heard > 3000 ? 'disconnected' : 'loading';
     if (this.silence() > Math.max(15, 3 * this.state.tick_every_s)) return 'stale';
-    if (!this.report) return 'empty';
+    if (!this.data) return 'empty';
     return this.paused ? 'paused' : 'live';
   }
 
@@ -135,8 +148,9 @@ class Live {
 
   redraw() {
     this.show();
-    if (this.data) writeRecentDecisions(new Run(this.data));
-    if (this.report) this.report.redraw();
+    if (this.data) writeRecentDecisions(new Run(this.data), this.earlier);
+    this.past.redraw();
+    if (this.report && !this.past.period) this.report.redraw();
   }
 }
 

@@ -81,7 +81,7 @@ function panelLayout(run, panel, traces) {
 function drawPanel(run, panel) {
   const card = document.getElementById(panel.id);
   const chart = card.querySelector('.chart');
-  if (card.hidden) return;
+  if (!card.offsetParent) return;  // it is hidden
   const traces = panelTraces(run, panel);
   // The width changes when a neighbor appears.
   Plotly.react(chart, panel.whole ? sideBySide(traces) : traces, {...panelLayout(run, panel, traces), width: chart.clientWidth}, {...config, responsive: false});

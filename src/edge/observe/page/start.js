@@ -3,6 +3,7 @@
 function startPage() {
   const data = JSON.parse(document.getElementById('data').textContent);
   look.apply();
+  const past = data.history && new Run(pastRunData(data.history));
   let page = {redraw() {}};
   if (data.overview) {
     page = startOverview(data);
@@ -13,23 +14,30 @@ function startPage() {
   } else if (data.totals.ticks || data.totals.reports) {
     const report = drawReport(data, 'figures');
     page = {redraw() { report.redraw(); writeOverview(report.run); if (data.usage) writeUsage(data.usage); }};
+  } else if (past) {
+    document.getElementById('run').textContent = 'The journal has nothing of this period, so the report shows only the stored history.';
+    page = {redraw: () => writeUsage(data.usage)};
   } else {
     document.getElementById('run').textContent = 'The recording is empty: it contains no FPMs and no ticks.';
     document.getElementById('look').hidden = true;
     return;
   }
+  const redraw = () => {
+    if (past) drawPast(past);
+    page.redraw();
+  };
   const button = document.getElementById('look');
   const relook = () => {
     look.apply();
     button.textContent = look.name() === 'dark' ? 'Light' : 'Dark';
-    page.redraw();
+    redraw();
   };
   button.onclick = () => { look.chosen = look.name() === 'dark' ? 'light' : 'dark'; relook(); };
   const zone = document.getElementById('zone');
   zone.hidden = !data.live && typeof data.run?.unix_offset !== 'number';
   zone.onchange = () => {
-    timeZone.choose(zone.value, data.live ? Date.now() : 1000 * (data.run.to + data.run.unix_offset));
-    page.redraw();
+    timeZone.choose(zone.value, data.live ? Date.now() : past ? Date.parse(data.history.to) : 1000 * (data.run.to + data.run.unix_offset));
+    redraw();
   };
   look.system.addEventListener('change', relook);
   relook();

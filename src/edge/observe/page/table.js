@@ -1,7 +1,7 @@
 // What is text on the page: the run, its key figures, notes, and the decisions as a table. Text is set as text.
 
 // Among several deployments, max_gpu_budget is the arbiter's limit.
-const servedDeployment = location.pathname.match(/\/deployments\/([a-z0-9_-]+)\/$/)?.[1];
+const servedDeployment = location.pathname.match(/\/deployments\/([a-z0-9._-]+)\/$/)?.[1];
 const deploymentOf = (run) => run?.data.deployment ?? servedDeployment;
 const budgetName = (run) => deploymentOf(run) ? 'limit' : 'budget';
 
@@ -63,10 +63,12 @@ const decisionCells = (run, decision, reason) => [
   fate(decision) + (decision.times > 1 ? `, ${decision.times} times` : ''),
 ];
 
-function writeRecentDecisions(run) {
+// `earlier` has the stored decisions from before the run.
+function writeRecentDecisions(run, earlier = []) {
   const rows = run.data.decisions.slice(-OVERVIEW_ROWS).reverse().map((decision) => decisionCells(run, decision, describe(decision).text));
+  rows.push(...earlier.map((decision) => pastDecisionCells(run, decision)).reverse().slice(0, OVERVIEW_ROWS - rows.length));
   const title = element('h2', 'Recent decisions');
-  if (rows.length) title.append(element('a', 'Show all', {href: '#decisions'}));
+  if (rows.length) title.append(element('a', 'Show all', {href: earlier.length ? '?last=32d' : '#decisions'}));
   fill('recent', [title, rows.length ? dataTable('Recent decisions', decisionColumns(run), rows) : element('p', 'No decisions in this period.')]);
 }
 

@@ -1,0 +1,156 @@
+// The stored history of one model (/v1/history): on the dashboard, and in a report of a period.
+
+const HISTORY_PERIODS = [['24h', 'Last 24 hours'], ['7d', 'Last 7 days'], ['14d', 'Last 14 days'], ['32d', 'Last 32 days'], ['chosen', 'Chosen period']];
+const HISTORY_DECISIONS = 2000;
+const HISTORY_REFRESH_MS = 60000;
+
+const HISTORY_CHARTS = [
+  {
+    id: 'past-replicas', title: 'Load and replicas', unit: 'replicas', height: 280,
+    about: 'The load is in fully used replicas. With pools, both lines count the capacity of the first pool. Triangles mark decisions, and pauses are shaded.',
+    traces: (run) => run.roles().flatMap((role) => [
+      ...run.trace('load', {role, label: run.withRole(role, 'load'), color: run.roles().length > 1 ? role : 'fleet', width: 1}),
+      ...run.trace('ready', {role, label: run.withRole(role, 'ready'), color: role, width: 2, steps: true}),
+      ...pastDecisionTrace(run, role),
+    ]),
+  },
+  {
+    id: 'past-attainment', title: 'SLO attainment', unit: '% of requests', height: 200,
+    // An axis from 0 would hide a miss of a few percent.
+    range: (traces) => [Math.min(90, ...traces.flatMap((trace) => trace.y).filter((y) => y !== null)) - 1, 101],
+    about: 'Measured where a source reported latencies, and otherwise estimated.',
+    traces: (run) => [
+      ...run.trace('attainment', {label: 'attainment', color: 'fleet'}),
+      ...run.trace('target_attainment', {label: 'target', color: 'limit', dash: 'dash', width: 1.2, steps: true}),
+    ],
+  },
+  {
+    id: 'past-gpus', title: 'GPUs', unit: 'GPUs', height: 170, about: 'Includes replicas that were starting or terminating.',
+    traces: (run) => run.trace('gpus', {label: 'held', color: 'fleet', width: 2, steps: true}),
+  },
+];
+
+const pastChange = (counts) => !counts ? '' : counts.from === counts.to ? String(counts.to) : `${counts.from ?? '?'} → ${counts.to}`;
+const pastFate = ({decision_id: id, state}) => id === null ? 'dry run' : `#${id} ${state.replace('_', ' ')}`;
+const pastReason = (decision) => decision.reason ? describe(decision).text : 'Unknown';
+
+// For decisionColumns().
+const pastDecisionCells = (run, decision) => [
+  timeZone.text(Date.parse(decision.time)), ...run.roles().map((role) => pastChange(decision[role])), pastReason(decision), pastFate(decision),
+];
+
+function pastDecisionTrace(run, role) {
+  const decisions = run.data.decisions.filter((decision) => decision[role] && decision[role].from !== decision[role].to);
+  const shape = ({from, to}) => from === null ? 'circle' : to > from ? 'triangle-up' : 'triangle-down';
+  const symbol = decisions.map((decision) => shape(decision[role]) + (['advised', 'failed', 'timed_out'].includes(decision.state) ? '-open' : ''));
+  const words = (decision) => [run.withRole(role, pastChange(decision[role])), pastReason(decision), decision.detail, pastFate(decision)];
+  return !decisions.length ? [] : [{
+    type: 'scatter', mode: 'markers', name: run.withRole(role, 'decision'), showlegend: false, cliponaxis: false,
+    x: decisions.map((decision) => plotTime(Date.parse(decision.time))), y: decisions.map((decision) => decision[role].to),
+    marker: {symbol, color: look.color(role), size: 9},
+    text: decisions.map((decision) => words(decision).filter(Boolean).map(plain).join('<br>')), hovertemplate: '%{text}<extra></extra>',
+  }];
+}
+
+// The answer in the form that Run takes.
+function pastRunData({from, to, deployments: [model]}) {
+  const has = (role) => model.lines.some((line) => line.role === role) || model.decisions.some((decision) => decision[role]);
+  const mode = !has('prefill') ? 'agg' : has('decode') ? 'disagg' : 'prefill';
+  return {...model, run: {from: Date.parse(from) / 1000, to: Date.parse(to) / 1000, unix_offset: 0, mode}};
+}
+
+function writePastSummary({data, time}) {
+  const [from, to] = [0, time.length].map((ms) => timeZone.text(time.at(ms)));
+  const gaps = data.seconds_without_data >= 15 ? ` No load was recorded for ${duration(data.seconds_without_data)}.` : '';
+  const thinned = data.resolution_s > 30 ? `, of which each ${duration(data.resolution_s)} keeps its lowest and highest` : '';
+  const about = data.lines.length ? `The lines are means over 15 s${thinned}.${gaps}`
+                                  : 'No load was recorded: the planner did not run, had no engine metrics, or used the classic policy.';
+  fill('past-summary', [element('h2', `History of ${data.name}`), element('p', `${from} to ${to} ${timeZone.name()}. ${about}`),
+                        ...data.warnings.map((text) => element('p', text, {class: 'note', 'data-level': 'warn'}))]);
+}
+
+function drawPast(run) {
+  document.getElementById('past').hidden = false;
+  writePastSummary(run);
+  const table = document.getElementById('past-decisions');
+  for (const chart of HISTORY_CHARTS) {
+    if (!document.getElementById(chart.id)) table.before(chartCard(chart));
+    const traces = chart.traces(run);
+    document.getElementById(chart.id).hidden = !traces.length;
+    const layout = {...look.layout(chart.height), showlegend: true, shapes: shadedPeriods(run, 'paused')};
+    if (chart.range) layout.yaxis.range = chart.range(traces);
+    if (traces.length) drawChart(chart.id, run.time, traces, layout, chart.unit);
+  }
+  const rows = run.data.decisions.map((decision) => [...pastDecisionCells(run, decision), decision.detail]).reverse();
+  const columns = [...decisionColumns(run), {name: 'Detail', kind: 'prose'}];
+  fill('past-decisions', [element('h2', 'Decisions'), element('p', rows.length ? 'Newest first.' : 'No decisions are recorded in this period.'),
+                          ...(rows.length ? [dataTable('Past decisions', columns, rows)] : [])]);
+}
+
+// Shows a period in place of the live charts. The page's address has the period, so that it can be shared.
+class HistoryView {
+  constructor(isFrozen) {
+    this.period = null;  // {last} or {from, to}; null while the live charts are shown
+    this.unzoomed = null;  // the period before a zoom
+    this.run = null;
+    [this.span, this.form] = ['span', 'past-period'].map((id) => document.getElementById(id));
+    this.span.append(element('optgroup', HISTORY_PERIODS.map(([value, text]) => element('option', text, {value})), {label: 'Stored history'}));
+    this.form.hidden = false;
+    this.form.onsubmit = (event) => {
+      event.preventDefault();
+      this.showBetween(this.inputs().map((input) => input.valueAsNumber - timeZone.offset));
+    };
+    this.form.elements.unzoom.onclick = () => this.show(this.unzoomed);
+    const isEditing = () => this.form.contains(document.activeElement);
+    setInterval(() => this.period?.last && !isFrozen() && !document.hidden && !isEditing() && this.refresh(), HISTORY_REFRESH_MS);
+    const asked = [...new URLSearchParams(location.search)].filter(([name]) => ['last', 'from', 'to'].includes(name));
+    if (asked.length) this.show(Object.fromEntries(asked));
+  }
+
+  inputs() { return [this.form.elements.from, this.form.elements.to]; }
+
+  followMenu() {
+    const {value} = this.span;
+    if (value !== 'chosen') return this.show(HISTORY_PERIODS.some(([last]) => last === value) ? {last: value} : null);
+    this.show({from: this.period?.last ?? '24h'});
+  }
+
+  showBetween(unixMs, unzoomed = null) {
+    const [from, to] = unixMs.map((ms) => new Date(ms).toISOString().replace(/\.\d+/, ''));
+    this.show({from, to}, unzoomed);
+  }
+
+  show(period, unzoomed = null) {
+    Object.assign(this, {period, unzoomed});
+    this.form.elements.unzoom.hidden = !unzoomed;
+    document.body.classList.toggle('past', period !== null);
+    document.getElementById('past').hidden = !period;
+    window.history.replaceState(null, '', period ? `?${new URLSearchParams(period)}` : location.pathname);
+    if (!period) return;
+    this.span.value = !period.to && HISTORY_PERIODS.some(([last]) => last === period.last) ? period.last : 'chosen';
+    this.refresh();
+  }
+
+  async refresh() {
+    const {period} = this;
+    const answer = await fetch(`v1/history?lines&limit=${HISTORY_DECISIONS}&${new URLSearchParams(period)}`)
+      .then((response) => response.json()).catch(() => ({error: 'the planner does not answer'}));
+    if (period !== this.period) return;
+    fill('past-error', answer.error ? [element('p', `Cannot show this period: ${answer.error}`, {class: 'note', 'data-level': 'bad'})] : []);
+    if (answer.error) return;
+    const data = pastRunData(answer);
+    this.run ??= new Run(data);
+    this.run.take(data);
+    this.run.time.range = null;
+    // A shorter period has finer lines, and its own decisions.
+    this.run.time.moved = (range) => range && this.showBetween(range, this.unzoomed ?? period);
+    this.redraw();
+  }
+
+  redraw() {
+    if (!this.period || !this.run) return;
+    const {time} = this.run;
+    this.inputs().forEach((input, i) => { input.value = time.x(i * time.length).slice(0, 19); });
+    drawPast(this.run);
+  }
+}
