@@ -62,9 +62,9 @@ function pastRunData({from, to, deployments: [model]}) {
 function writePastSummary({data, time}) {
   const [from, to] = [0, time.length].map((ms) => timeZone.text(time.at(ms)));
   const gaps = data.seconds_without_data >= 15 ? ` No load was recorded for ${duration(data.seconds_without_data)}.` : '';
-  const thinned = data.resolution_s > 30 ? `, of which each ${duration(data.resolution_s)} keeps its lowest and highest` : '';
+  const thinned = data.resolution_s > 30 ? `. Only the extremes of each ${duration(data.resolution_s)} are drawn` : '';
   const about = data.lines.length ? `The lines are means over 15 s${thinned}.${gaps}`
-                                  : 'No load was recorded: the planner did not run, had no engine metrics, or used the classic policy.';
+                                  : 'No load was recorded: the planner did not run, had no engine metrics or latency targets, or used the classic policy.';
   fill('past-summary', [element('h2', `History of ${data.name}`), element('p', `${from} to ${to} ${timeZone.name()}. ${about}`),
                         ...data.warnings.map((text) => element('p', text, {class: 'note', 'data-level': 'warn'}))]);
 }
