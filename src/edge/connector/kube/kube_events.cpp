@@ -13,9 +13,11 @@ namespace dynaplan::connector {
 namespace {
 
 // The stamp makes the name unique, so that a repeated request creates no second Event.
-std::string event_name(const std::string& object, std::chrono::nanoseconds stamp) {
+std::string event_name(const KubeEvent& event, std::chrono::nanoseconds stamp) {
+    const std::string& object = event.object.name;
     constexpr std::size_t prefix_max = 230;  // a name has at most 253 characters
-    return (object.size() <= prefix_max ? object : "dynaplan") + '.' + std::to_string(stamp.count());
+    return (object.size() <= prefix_max ? object : "dynaplan") + '.' +
+           (event.number ? std::to_string(*event.number) : std::to_string(stamp.count()));
 }
 
 wire::KubeCall create_event(const KubeEvent& event, const std::string& instance,
@@ -25,7 +27,7 @@ wire::KubeCall create_event(const KubeEvent& event, const std::string& instance,
     std::string body;
     wire::JsonWriter w{body};
     w.begin_object().member("apiVersion", "v1").member("kind", "Event");
-    w.key("metadata").begin_object().member("name", event_name(object.name, stamp)).end_object();
+    w.key("metadata").begin_object().member("name", event_name(event, stamp)).end_object();
     w.key("involvedObject")
         .begin_object()
         .member("apiVersion", object.api_version)
@@ -50,7 +52,8 @@ KubeEvents::KubeEvents(net::KubeClient& client, std::string instance, Warn warn)
 
 void KubeEvents::record(KubeEvent event, net::TokenBucket::Time now,
                         std::chrono::system_clock::time_point wall) {
-    Allowance& allowance = allowances_[event.object.kind + '/' + event.object.name + '/' + event.reason];
+    Allowance& allowance = allowances_[event.object.name_space + '/' + event.object.kind + '/' +
+                                       event.object.name + '/' + event.reason];
     if (queue_.size() >= queue_max || !allowance.bucket.take(now)) {
         ++allowance.omitted;
         return;

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -25,6 +26,8 @@ struct KubeEvent {
     std::string reason;
     bool warning = false;
     std::string message;
+    // Of the Events on one object that have the same number, only the first is kept.
+    std::optional<std::uint64_t> number{};
 };
 
 class KubeEvents {
@@ -42,6 +45,7 @@ public:
     KubeEvents& operator=(const KubeEvents&) = delete;
 
     void record(KubeEvent, net::TokenBucket::Time now, std::chrono::system_clock::time_point wall);
+    [[nodiscard]] std::size_t queued() const { return queue_.size(); }
 
 private:
     struct Allowance {

@@ -101,10 +101,11 @@ private:
         if (callbacks_.on_polling) callbacks_.on_polling(why);
     }
 
-    static std::optional<KubeObject> object_of(const json& item) {
+    [[nodiscard]] std::optional<KubeObject> object_of(const json& item) const {
         if (!item.is_object()) return std::nullopt;
         std::string name = text_of(item, "metadata", "name");
         if (name.empty()) return std::nullopt;
+        if (options_.names_namespace) name = text_of(item, "metadata", "namespace") + '/' + name;
         return KubeObject{std::move(name), item.dump(-1, ' ', false, json::error_handler_t::replace)};
     }
 

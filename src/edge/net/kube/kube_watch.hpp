@@ -41,6 +41,7 @@ struct KubeWatchOptions {
     std::string field_selector{};
     // A list without a resourceVersion comes from something that cannot be watched, and is polled.
     bool needs_version = false;
+    bool names_namespace = false;  // objects are named NAMESPACE/NAME
 };
 
 class KubeWatch {

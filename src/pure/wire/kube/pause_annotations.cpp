@@ -87,10 +87,12 @@ std::vector<std::string> misspelt_pause_names(std::vector<std::string> names) {
         const std::string lower = ascii_lower(name.substr(0, 2 * pause_annotation.size()));
         const bool resembles = edit_distance(lower, pause_annotation) <= most_typing_errors ||
                                (lower.starts_with("dynaplan") && lower.find("/pause") != std::string::npos);
-        return !resembles || name == pause_annotation;
+        return !resembles || name == pause_annotation || name == "dynaplan/price";
     });
     return names;
 }
+
+bool is_rollback_manager(std::string_view name) { return std::ranges::count(rollback_tools, name) > 0; }
 
 PauseMarks read_pause_marks(std::string_view text) {
     const nlohmann::json object = json_of(text);

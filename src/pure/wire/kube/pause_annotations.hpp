@@ -13,6 +13,9 @@ namespace dynaplan::wire {
 // scaling has stopped.
 std::vector<std::string> misspelt_pause_names(std::vector<std::string> names);
 
+// Whether a field manager of this name is that of `kubectl rollout undo`.
+bool is_rollback_manager(std::string_view name);
+
 // `text` is the JSON of a whole workload or graph, with its metadata.managedFields.
 PauseMarks read_pause_marks(std::string_view text);
 

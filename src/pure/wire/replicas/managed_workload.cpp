@@ -1,0 +1,160 @@
+#include "wire/replicas/managed_workload.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "core/fields/edit_distance.hpp"
+#include "core/text.hpp"
+#include "wire/base/json_at_path.hpp"
+#include "wire/kube/pause_annotations.hpp"
+#include "wire/replicas/pod_list.hpp"
+
+namespace dynaplan::wire {
+
+namespace {
+
+constexpr std::array<std::pair<const char*, std::string ManagedWorkload::*>, 6> stored_texts{
+    {{"kind", &ManagedWorkload::kind},
+     {"namespace", &ManagedWorkload::name_space},
+     {"name", &ManagedWorkload::name},
+     {"uid", &ManagedWorkload::uid},
+     {"template_digest", &ManagedWorkload::template_digest},
+     {"template_edited", &ManagedWorkload::template_edited}}};
+
+bool is_setting_annotation(const std::string& name) {
+    constexpr std::size_t most_typing_errors = 2;
+    if (name == pause_annotation || name == stamp_annotation) return false;
+    const std::string prefix = ascii_lower(name.substr(0, name.find('/')));
+    return prefix.starts_with("dynaplan") || edit_distance(prefix, "dynaplan") <= most_typing_errors;
+}
+
+std::map<std::string, std::string> setting_annotations(const nlohmann::json& parent) {
+    std::map<std::string, std::string> found;
+    for (const std::string& name : keys_at(parent, {"annotations"})) {
+        if (is_setting_annotation(name))
+            found[name] =
+                text_at(parent, {"annotations", name}).value_or("").substr(0, annotation_bytes_max + 1);
+    }
+    return found;
+}
+
+// `kubectl rollout undo` replaces all annotations of a Deployment with those of the old revision.
+void read_field_managers(const nlohmann::json& metadata, ManagedWorkload& workload) {
+    std::set<std::string> set_on_purpose;
+    for (const nlohmann::json& entry : items_at(metadata, {"managedFields"})) {
+        const bool rolls_back = is_rollback_manager(text_at(entry, {"manager"}).value_or("")) &&
+                                text_at(entry, {"operation"}) != "Apply";
+        for (const auto& [name, value] : workload.annotations) {
+            if (at_path(entry, {"fieldsV1", "f:metadata", "f:annotations", "f:" + name}) != nullptr)
+                (rolls_back ? workload.restored : set_on_purpose).insert(name);
+        }
+        if (!rolls_back && at_path(entry, {"fieldsV1", "f:spec", "f:template"}) != nullptr)
+            workload.template_edited =
+                std::max(workload.template_edited, text_at(entry, {"time"}).value_or(""));
+    }
+    for (const std::string& name : set_on_purpose) workload.restored.erase(name);
+}
+
+// The port on which the engine listens unless it is told another. 0 if no container names a known engine.
+std::int64_t usual_engine_port(const nlohmann::json& pod) {
+    constexpr std::int64_t sglang_port = 30'000;
+    constexpr std::int64_t vllm_port = 8'000;
+    for (const nlohmann::json& container : items_at(pod, {"spec", "containers"})) {
+        const std::string words =
+            text_at(container, {"image"}).value_or("") + value_at(container, {"command"}).dump();
+        if (words.find("sglang") != std::string::npos) return sglang_port;
+        if (words.find("vllm") != std::string::npos) return vllm_port;
+    }
+    return 0;
+}
+
+std::int64_t default_port_of(const nlohmann::json& spec) {
+    const nlohmann::json* found = at_path(spec, {"leaderWorkerTemplate", "leaderTemplate"});
+    if (found == nullptr) found = at_path(spec, {"leaderWorkerTemplate", "workerTemplate"});
+    const nlohmann::json& pod_template = found != nullptr ? *found : value_at(spec, {"template"});
+    const std::optional<Pod> pod = parse_pod(pod_template.dump());
+    if (!pod || pod->stated_port || pod->ports.contains("metrics") || pod->ports.size() == 1) return 0;
+    const std::int64_t usual = usual_engine_port(pod_template);
+    const auto is_usual = [usual](const auto& port) { return port.second == usual; };
+    return pod->ports.empty() || std::ranges::any_of(pod->ports, is_usual) ? usual : 0;
+}
+
+}  // namespace
+
+std::string ManagedWorkload::display_name() const { return ascii_lower(kind) + '/' + name; }
+
+std::optional<ManagedWorkload> parse_managed_workload(std::string_view kind, std::string_view text) {
+    const nlohmann::json object = json_of(text);
+    const nlohmann::json& metadata = value_at(object, {"metadata"});
+    const auto member = [&metadata](std::string_view name) { return text_at(metadata, {name}).value_or(""); };
+    const std::string label = text_at(metadata, {"labels", managed_label}).value_or("false");
+    const bool in_group =
+        kind == "StatefulSet" && text_at(metadata, {"labels", "leaderworkerset.sigs.k8s.io/name"});
+    if (label == "false" || in_group) return std::nullopt;
+    ManagedWorkload workload{.kind = std::string{kind},
+                             .name_space = member("namespace"),
+                             .name = member("name"),
+                             .uid = member("uid"),
+                             .created = member("creationTimestamp"),
+                             .label = label,
+                             .annotations = setting_annotations(metadata),
+                             .template_digest = read_pause_marks(text).version.digest,
+                             .default_port = default_port_of(value_at(object, {"spec"}))};
+    if (kind == "Deployment") read_field_managers(metadata, workload);
+    return workload;
+}
+
+std::string autoscaler_target(std::string_view text) {
+    const nlohmann::json object = json_of(text);
+    const nlohmann::json& target = value_at(object, {"spec", "scaleTargetRef"});
+    return ManagedWorkload{text_at(target, {"kind"}).value_or("Deployment"),  // KEDA's default
+                           text_at(object, {"metadata", "namespace"}).value_or(""),
+                           text_at(target, {"name"}).value_or("")}
+        .key();
+}
+
+void carry_over(const ManagedWorkload& accepted, ManagedWorkload& now) {
+    if (accepted.uid != now.uid) return;
+    now.has_engine = now.has_engine || accepted.has_engine;
+    const bool rolled_back = now.kind == "Deployment" && now.template_digest != accepted.template_digest &&
+                             now.template_edited <= accepted.template_edited;
+    for (const auto& [name, value] : accepted.annotations) {
+        const auto found = now.annotations.find(name);
+        if (found == now.annotations.end()) {
+            if (rolled_back || accepted.dropped.contains(name)) now.dropped.insert(name);
+        } else if (found->second == value) {  // the rollback has only undone an edit that was refused
+            now.restored.erase(name);
+        }
+    }
+}
+
+std::string accepted_workloads_json(const std::vector<ManagedWorkload>& workloads) {
+    nlohmann::json root{{"version", 1}, {"workloads", nlohmann::json::array()}};
+    for (const ManagedWorkload& workload : workloads) {
+        nlohmann::json& item = root["workloads"].emplace_back();
+        for (const auto& [name, member] : stored_texts) item[name] = workload.*member;
+        item["annotations"] = workload.annotations;
+        item["dropped"] = workload.dropped;
+        item["has_engine"] = workload.has_engine;
+    }
+    return root.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
+}
+
+std::vector<ManagedWorkload> parse_accepted_workloads(std::string_view text) {
+    const nlohmann::json root = json_of(text);
+    std::vector<ManagedWorkload> workloads;
+    if (count_at(root, {"version"}) != 1) return workloads;
+    for (const nlohmann::json& item : items_at(root, {"workloads"})) {
+        ManagedWorkload& workload = workloads.emplace_back();
+        for (const auto& [name, member] : stored_texts) workload.*member = text_at(item, {name}).value_or("");
+        workload.annotations = setting_annotations(item);
+        for (const nlohmann::json& name : items_at(item, {"dropped"})) {
+            if (name.is_string()) workload.dropped.insert(name.get<std::string>());
+        }
+        workload.has_engine = value_at(item, {"has_engine"}) == nlohmann::json(true);
+    }
+    return workloads;
+}
+
+}  // namespace dynaplan::wire
