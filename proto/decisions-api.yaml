@@ -364,7 +364,7 @@ paths:
         At most 100 events are kept, in the journal and the store. 409 means that the name is in the configuration. See docs/guides/schedules.md.
       security: [{}, {token: []}]
       parameters: &schedule_name
-        - {name: name, in: path, required: true, schema: {type: string, pattern: '^[a-z0-9][a-z0-9_-]{0,62}$'}}
+        - {name: name, in: path, required: true, schema: {type: string, pattern: '^[a-z0-9][a-z0-9_.-]{0,126}$'}}
       requestBody:
         required: true
         content:
@@ -686,6 +686,7 @@ components:
         now: {type: number, description: Unix time.}
         budget: {type: integer, nullable: true, description: The shared GPU budget; only at the root of several deployments.}
         config_error: {type: string, description: Why the configuration file is not in force; likewise.}
+        discovery_warnings: {type: array, items: {type: string}, description: Labelled models that do not run and namespaces that cannot be read; likewise.}
         deployments:
           type: array
           items:

@@ -55,12 +55,13 @@ _ADAPTERS = {"adapters", "adapters/kube"}
 _BELOW_CLI = {"config", "input", "usage", "watch", "serve"} | _ADAPTERS
 SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
     "app": {
-        "config": set(),
+        "config": {"config/labels"},
+        "config/labels": {"config"},
         "input": {"config"},
         **{name: {"config"} | _ADAPTERS for name in _ADAPTERS},
         "usage": {"config"},
         "watch": {"config", "input", "usage"} | _ADAPTERS,
-        "serve": {"config", "input", "usage", "watch"} | _ADAPTERS,
+        "serve": {"config", "config/labels", "input", "usage", "watch"} | _ADAPTERS,
         "cli": _BELOW_CLI,
         **{f"cli/{name}": _BELOW_CLI | {"cli"} for name in ("live", "replay", "decisions", "simulate", "profile", "forecast")},
         "cli/operate": _BELOW_CLI | {"cli", "cli/decisions"},

@@ -4,6 +4,7 @@ app_settings = {'include_directories': app_root, 'implicit_include_directories':
 
 # A library of its own, so that the fuzz targets need no network code.
 app_config_src = files(
+  'config/labels/annotations.cpp',
   'config/config_app_fields.cpp', 'config/config_deployments.cpp', 'config/config_document.cpp', 'config/config_dynamo.cpp',
   'config/config_gateway.cpp', 'config/config_gather.cpp', 'config/config_json.cpp', 'config/config_kubernetes_fields.cpp', 'config/config_later_fields.cpp',
   'config/config_lists.cpp', 'config/config_load.cpp', 'config/config_login.cpp', 'config/config_pools.cpp', 'config/config_reference.cpp',
@@ -12,8 +13,8 @@ app_config_src = files(
 )
 app_config_units = custom_target(command: unify, output: units.format('app_config').split(),
   input: app_config_src)
-app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, schedule_dep, json_dep, yaml_dep])
-app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep, schedule_dep, budget_dep.partial_dependency(links: true)])
+app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, wire_dep, schedule_dep, json_dep, yaml_dep])
+app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep, wire_dep, schedule_dep, budget_dep.partial_dependency(links: true)])
 
 app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, usage_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
   runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
@@ -32,6 +33,7 @@ app_serve_src = files(
   'usage/ledger_file.cpp', 'usage/stored_usage.cpp', 'usage/usage_meter.cpp', 'usage/usage_rates.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp', 'serve/deployment_reloader.cpp',
+  'serve/model_discovery.cpp', 'serve/model_review.cpp',
   'serve/deployment_changes.cpp', 'serve/deployment_review.cpp', 'serve/config_copy.cpp', 'serve/operator_routes.cpp',
   'serve/served_deployment_pause.cpp', 'serve/status_json.cpp', 'input/model_estimates.cpp',
 )

@@ -10,6 +10,7 @@ fuzz_targets = {
   'journal': files('journal_target.cpp'),
   'checkpoint': files('checkpoint_target.cpp'),
   'config': files('config_target.cpp'),
+  'annotations': files('annotations_target.cpp'),
   'config_update': files('config_update_target.cpp'),
   'engine_page': files('engine_page_target.cpp'),
   'target_file': files('target_file_target.cpp'),

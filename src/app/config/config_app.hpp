@@ -244,6 +244,9 @@ struct KubernetesConfig {
     Seconds unschedulable_grace{300.0};  // most nodes that an autoscaler orders join within this time
     bool watch_nodes = false;
     bool grove_scale_to_zero = false;
+    std::vector<std::string> discover_namespaces;  // "*": all; empty: no models are discovered
+    std::int64_t max_models = 250;
+    std::int64_t max_models_per_namespace = 100;
 };
 
 struct HttpConfig {

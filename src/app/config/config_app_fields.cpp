@@ -409,6 +409,10 @@ std::span<const ListField> list_fields() {
                  "those "
                  "of the role.",
          .workers = &list_at<&C::discovery, &DiscoveryConfig::workers>},
+        {.path = "kubernetes.discover_namespaces",
+         .help = "Namespaces in which workloads with the label dynaplan/managed=true become models. \"*\" "
+                 "stands for all. With any, max_gpu_budget defaults to unlimited. See docs/guides/teams.md.",
+         .texts = &list_at<&C::kubernetes, &KubernetesConfig::discover_namespaces>},
         {.path = "etcd.endpoints",
          .environment = "ETCD_ENDPOINTS",
          .help = "URLs of the etcd members.",

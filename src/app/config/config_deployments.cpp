@@ -11,6 +11,8 @@
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 #include "app/config/config_workloads.hpp"
+#include "app/config/labels/annotations.hpp"
+#include "core/algorithm_choice.hpp"
 #include "core/fields/config_field.hpp"
 
 namespace dynaplan::app {
@@ -222,12 +224,35 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
     }
 }
 
+// Without `deployments`, the top level describes no model of its own, only defaults.
+void add_model_defaults(const ConfigRequest& request, SplitDocument split, LoadedDeployments& loaded) {
+    const AppConfig top = loaded.list.front().config;
+    if (split.entries.empty()) loaded.list.clear();
+    split.entries.clear();
+    LoadedConfig defaults = load_discovered(request, split, defaults_entry());
+    const std::string field = "kubernetes.discover_namespaces: ";
+    if (loaded.list.empty() &&
+        (scales_workloads(top) || top.kubernetes.graph || !top.pools.empty() || !top.scrape.targets.empty()))
+        defaults.problems.push_back(field +
+                                    "makes the top level the defaults of all models; move its workloads, "
+                                    "graph, pools and scrape.targets to an entry of deployments");
+    if (!uses_pipeline(defaults.config.planner))
+        defaults.problems.push_back(field +
+                                    "requires the default policy at the top level; see policy.algorithm");
+    if (top.scrape.token_file)
+        defaults.warnings.emplace_back("scrape.token_file: is not sent to the pods of discovered models");
+    add_new(defaults.problems, loaded.problems);
+    add_new(defaults.warnings, loaded.warnings);
+    loaded.defaults = ModelDefaults{std::move(split), std::move(defaults)};
+}
+
 }  // namespace
 
 bool of_process(std::string_view path) {
     constexpr std::array fields{"control_api_port", "metric_reporting_prometheus_port", "live_dashboard_port",
                                 "enable_runtime_reconfiguration", "runtime_warmup_trace_dir"};
     return path.starts_with("http.") || path.starts_with("log.") ||
+           path == "kubernetes.discover_namespaces" || path.starts_with("kubernetes.max_models") ||
            std::ranges::find(fields, path) != fields.end();
 }
 
@@ -315,12 +340,13 @@ void give_own_places(const DeploymentShare& share, const Gathered& own, AppConfi
 
 LoadedDeployments load_deployments(const ConfigRequest& request) {
     LoadedDeployments loaded;
+    SplitDocument split;
     std::vector<std::string> names;
     if (request.config) {
         if (auto document = read_document(*request.config)) {
             std::vector<PlacedProblem> problems;
-            for (const DeploymentEntry& e : split_document(std::move(*document), problems).entries)
-                names.push_back(e.name);
+            split = split_document(std::move(*document), problems);
+            for (const DeploymentEntry& e : split.entries) names.push_back(e.name);
             for (const PlacedProblem& p : problems) loaded.problems.push_back(line_of(p));
             if (!problems.empty()) return loaded;
         }
@@ -336,6 +362,8 @@ LoadedDeployments load_deployments(const ConfigRequest& request) {
         one.deployment = name;
         loaded.list.push_back(load_config(one));
     }
+    if (!loaded.first().config.kubernetes.discover_namespaces.empty())
+        add_model_defaults(request, std::move(split), loaded);
     for (const LoadedConfig& one : loaded.list) {
         add_new(one.problems, loaded.problems);
         add_new(one.warnings, loaded.warnings);

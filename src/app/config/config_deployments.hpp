@@ -37,13 +37,32 @@ void gather_entry(const DeploymentEntry&, bool allow_unknown, Gathered&);
 // journal an equal part of the room for journals.
 void give_own_places(const DeploymentShare&, const Gathered& own, AppConfig&);
 
+// What the file says about discovered models.
+struct ModelDefaults {
+    SplitDocument common;  // without entries
+    LoadedConfig loaded;   // as for a model without annotations
+    [[nodiscard]] DeploymentShare share() const { return loaded.share.value_or(DeploymentShare{}); }
+};
+// Loads the entry as if it were the only one in `common`. The file of the request is not read.
+[[nodiscard]] LoadedConfig load_discovered(ConfigRequest, SplitDocument common, const DeploymentEntry&);
+[[nodiscard]] inline bool is_discovered(const LoadedConfig& loaded) {
+    return loaded.share && loaded.share->discovered;
+}
+
 // Everything that `serve` runs.
 struct LoadedDeployments {
     std::vector<LoadedConfig> list;  // one without a name where the configuration has no `deployments`
     std::vector<std::string> problems;
     std::vector<std::string> warnings;
+    std::optional<ModelDefaults> defaults{};  // only if models are discovered; `list` may then be empty
     [[nodiscard]] bool ok() const { return problems.empty(); }
-    [[nodiscard]] bool several() const { return !list.empty() && list.front().share.has_value(); }
+    [[nodiscard]] bool several() const {
+        return defaults || (!list.empty() && list.front().share.has_value());
+    }
+    // Has the settings of the whole process.
+    [[nodiscard]] const LoadedConfig& first() const {
+        return list.empty() && defaults ? defaults->loaded : list.front();
+    }
 };
 [[nodiscard]] LoadedDeployments load_deployments(const ConfigRequest&);
 

@@ -43,6 +43,10 @@ std::vector<AppField> kubernetes_rows() {
                             "Kubernetes namespace of the graph, workloads and Services. null: POD_NAMESPACE, "
                             "then the namespace of "
                             "the credentials, then default."),
+        row<&K::max_models>("max_models", {.minimum = 1, .maximum = 1000},
+                            "Most discovered models. Further ones are refused."),
+        row<&K::max_models_per_namespace>("max_models_per_namespace", {.minimum = 1, .maximum = 1000},
+                                          "Most discovered models in one namespace."),
         row<&K::api_version>(
             "api_version", {},
             "API version of the graph in the nvidia.com group. auto: v1beta1 if served, otherwise v1alpha1."),

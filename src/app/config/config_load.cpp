@@ -28,9 +28,13 @@ class Loader {
 public:
     Loader(const ConfigRequest& request, LoadedConfig& out) : request_{request}, out_{out} {}
 
-    void run() {
+    // `given` takes the place of the request's file.
+    void run(const SplitDocument* given = nullptr) {
         gather_environment(request_.environment, gathered_);
-        if (request_.config) {
+        if (given != nullptr) {
+            gather_document(given->common, request_.allow_unknown, gathered_);
+            (void)take_entry(*given);
+        } else if (request_.config) {
             auto document = read_document(*request_.config);
             if (!document) {
                 gathered_.problems.push_back({"", 0, document.error().message});
@@ -103,7 +107,7 @@ private:
         }
         DeploymentShare& share = out_.share.emplace();
         share.name = entry->name;
-        share.among = static_cast<std::int64_t>(split.entries.size());
+        share.among = static_cast<std::int64_t>(split.entries.size()) + request_.other_deployments;
         share.weight = entry->weight;
         share.least_gpus = split.least_gpus;
         share.quotas = split.quotas;
@@ -113,6 +117,7 @@ private:
         share.most_gpus = PlannerConfig{}.max_gpu_budget;
         if (const Setting* most = find("max_gpu_budget"))
             share.most_gpus = std::get<std::int64_t>(most->value);
+        has_shared_budget_ = find("max_gpu_budget") != nullptr;
         share.journal_dir = JournalConfig{}.dir;
         if (const Setting* dir = find("journal.dir")) share_journal_dir(*dir);
         gather_entry(*entry, request_.allow_unknown, own_);
@@ -129,6 +134,13 @@ private:
 
     // A flag speaks of all deployments together.
     void take_shared_budget() {
+        // The default is meant for one model. It would take serving replicas from the models that teams
+        // label.
+        if (out_.share && !has_shared_budget_ && gathered_.has_items("kubernetes.discover_namespaces")) {
+            out_.share->most_gpus = -1;
+            gathered_.settings.emplace("max_gpu_budget",
+                                       Setting{find_row("max_gpu_budget"), {}, std::int64_t{-1}, {}});
+        }
         const Setting* most = find("max_gpu_budget");
         if (!out_.share || most == nullptr) return;
         const auto gpus = std::get<std::int64_t>(most->value);
@@ -146,7 +158,7 @@ private:
             share_journal_dir(*dir);
         if (const Setting* least = find("min_gpu_budget")) {
             const auto gpus = std::get<std::int64_t>(least->value);
-            if (least->origin.kind == Kind::flag) {
+            if (least->origin.kind == Kind::flag || !own_.settings.contains("min_gpu_budget")) {
                 out_.share->least_gpus = gpus;
             } else if (gpus >= 0) {
                 problem(
@@ -340,6 +352,12 @@ private:
             say("traffic.frontend_port",
                 "has no effect with a traffic source, the classic policy or traffic.discover_frontend: "
                 "false");
+        const KubernetesConfig& kubernetes = out_.config.kubernetes;
+        for (const char* name : {"kubernetes.max_models", "kubernetes.max_models_per_namespace"}) {
+            const AppField& field = *find_row(name).app;
+            if (kubernetes.discover_namespaces.empty() && field.get(out_.config) != field.get(AppConfig{}))
+                say(name, "has no effect without kubernetes.discover_namespaces");
+        }
         const HttpConfig& http = out_.config.http;
         if (http.enable_runtime_reconfiguration && !http.system_port)
             say("enable_runtime_reconfiguration",
@@ -409,6 +427,7 @@ private:
     Gathered gathered_;
     Gathered own_;       // of the deployment that is meant, where there are several
     std::string place_;  // of the document
+    bool has_shared_budget_ = false;
     Preset preset_ = Preset::dynaplan;
 };
 
@@ -423,6 +442,19 @@ Environment process_environment() {
 
 Environment no_environment() {
     return [](std::string_view) { return std::optional<std::string>{}; };
+}
+
+LoadedConfig load_discovered(ConfigRequest request, SplitDocument common, const DeploymentEntry& entry) {
+    request.deployment = entry.name;
+    common.entries = {entry};
+    // For a discovered model, a flag is only a default.
+    std::erase_if(request.overrides, [&entry](const Override& flag) {
+        return std::ranges::count(entry.own.root.keys, find_row(flag.field).path()) > 0;
+    });
+    LoadedConfig loaded;
+    Loader{request, loaded}.run(&common);
+    if (loaded.share) loaded.share->discovered = true;
+    return loaded;
 }
 
 LoadedConfig load_config(const ConfigRequest& request) {

@@ -39,6 +39,8 @@ struct ConfigRequest {
     bool allow_unknown = false;  // unknown fields become warnings
     // Which of `deployments` is meant, where the configuration has several.
     std::optional<std::string> deployment = std::nullopt;
+    // How many the process runs besides those of the document. They all share the room for journals.
+    std::int64_t other_deployments = 0;
 };
 
 // What a deployment is among the others of its process (config_deployments.hpp). Counts are GPUs, negative:
@@ -52,6 +54,7 @@ struct DeploymentShare {
     std::int64_t least_gpus = -1;
     std::optional<std::string> journal_dir;  // in which each has a folder
     budget::Quotas quotas{};
+    bool discovered = false;  // by its label
 };
 
 struct Origin {

@@ -4,6 +4,7 @@
 
 #include "app/config/config_describe.hpp"
 #include "app/config/config_lists.hpp"
+#include "app/config/labels/annotations.hpp"
 #include "core/algorithm_choice.hpp"
 
 namespace dynaplan::app {
@@ -112,6 +113,15 @@ std::string entry_table(std::string_view list) {
     return out;
 }
 
+std::string annotation_table() {
+    std::string out =
+        "The settings of a [labelled workload](../guides/teams.md).\n\n| Annotation | Description "
+        "|\n|---|---|\n";
+    for (const AnnotationRow& row : annotation_rows())
+        out += "| " + code(row.name) + " | " + cell(row.help) + " |\n";
+    return out;
+}
+
 std::string later_result(const LaterField& f) {
     if (f.missing.empty()) return std::string{f.info.help};
     return (f.harmless ? "Ignored with a warning: " : "Refused: ") + std::string{f.missing} + ".";
@@ -203,6 +213,7 @@ std::string config_reference() {
     chapter("namespace_budgets:",
             "The [limit and weight](../guides/shared-gpus.md#budgets-by-namespace) of each Kubernetes "
             "namespace, such as `{team-a: {max_gpus: 8, weight: 2}}`.\n");
+    chapter("Annotations", annotation_table());
     chapter("Fields of Dynamo's planner", dynamo);
     chapter("Rule switches of the classic policy", classic);
     chapter("Unsupported fields", later_table());

@@ -107,6 +107,16 @@ void check_workload_targets(const AppConfig& config, std::vector<Problem>& probl
     }
 }
 
+void check_discovered_namespaces(const AppConfig& config, std::vector<Problem>& problems) {
+    const std::string field = "kubernetes.discover_namespaces";
+    const std::vector<std::string>& names = config.kubernetes.discover_namespaces;
+    for (const std::string& name : names) {
+        if (name == "*" ? names.size() > 1 : !is_object_name(name))
+            problems.push_back(
+                {field, "must be a list of namespaces, or only \"*\"; remove \"" + printable(name) + '"'});
+    }
+}
+
 }  // namespace
 
 void add_workload_targets(AppConfig& config) {
@@ -155,6 +165,7 @@ std::vector<std::string> scaled_objects(const AppConfig& config) {
 std::vector<Problem> workload_problems(const AppConfig& config) {
     const KubernetesConfig& kubernetes = config.kubernetes;
     std::vector<Problem> problems;
+    check_discovered_namespaces(config, problems);
     check_pool_workloads(config, problems);
     check_workload_targets(config, problems);
     if (!config.pools.empty() && !kubernetes.shrink_when_not_ready.value_or(true))

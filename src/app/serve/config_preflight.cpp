@@ -214,7 +214,8 @@ private:
 
 Preflight preflight(const LoadedDeployments& loaded, const Environment& environment, PreflightMode mode) {
     Preflight result;
-    Checker{loaded.list.front(), mode, result}.check_process();
+    Checker{loaded.first(), mode, result}.check_process();
+    if (loaded.defaults) Checker{loaded.defaults->loaded, mode, result}.check_deployment(environment);
     for (const LoadedConfig& deployment : loaded.list)
         Checker{deployment, mode, result}.check_deployment(environment);
     return result;

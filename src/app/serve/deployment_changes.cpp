@@ -24,15 +24,6 @@ void add_planner_changes(const PlannerConfig& before, const PlannerConfig& after
     }
 }
 
-void set_budget(std::vector<LoadedConfig>& list, const DeploymentShare& from) {
-    for (LoadedConfig& one : list) {
-        if (!one.share) continue;
-        one.share->most_gpus = from.most_gpus;
-        one.share->least_gpus = from.least_gpus;
-        one.share->quotas = from.quotas;
-    }
-}
-
 // The deployments that stay, with their previous configurations. A file that was cut short ends in a broken
 // entry and lacks the later ones, which must not count as removed.
 std::vector<LoadedConfig> still_listed(const std::vector<LoadedConfig>& running,
@@ -44,16 +35,6 @@ std::vector<LoadedConfig> still_listed(const std::vector<LoadedConfig>& running,
         past_end = past_end || (!file.back().ok() && name_of(one) == name_of(file.back()));
     }
     return kept;
-}
-
-std::vector<LoadedConfig> with_entry(std::vector<LoadedConfig> list, const LoadedConfig& entry) {
-    const auto found = std::ranges::find(list, name_of(entry), name_of);
-    if (found == list.end()) {
-        list.push_back(entry);
-    } else {
-        *found = entry;
-    }
-    return list;
 }
 
 // Takes the valid entries one by one.
@@ -71,6 +52,25 @@ void add_what_fits(const std::vector<LoadedConfig>& file, const DeploymentShare&
 }
 
 }  // namespace
+
+void set_budget(std::vector<LoadedConfig>& list, const DeploymentShare& from) {
+    for (LoadedConfig& one : list) {
+        if (!one.share) continue;
+        one.share->most_gpus = from.most_gpus;
+        one.share->least_gpus = from.least_gpus;
+        one.share->quotas = from.quotas;
+    }
+}
+
+std::vector<LoadedConfig> with_entry(std::vector<LoadedConfig> list, const LoadedConfig& entry) {
+    const auto found = std::ranges::find(list, name_of(entry), name_of);
+    if (found == list.end()) {
+        list.push_back(entry);
+    } else {
+        *found = entry;
+    }
+    return list;
+}
 
 ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig& after) {
     ChangedSettings changed;

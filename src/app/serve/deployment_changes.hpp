@@ -21,6 +21,10 @@ struct ChangedSettings {
 
 [[nodiscard]] const LoadedConfig* find_deployment(const std::vector<LoadedConfig>&, std::string_view name);
 
+// Replaces the entry of the same name, or adds it.
+[[nodiscard]] std::vector<LoadedConfig> with_entry(std::vector<LoadedConfig>, const LoadedConfig& entry);
+void set_budget(std::vector<LoadedConfig>&, const DeploymentShare& from);
+
 // Why `list` cannot run under the budget of `share`; empty if it can.
 [[nodiscard]] std::string conflict_under(std::vector<LoadedConfig> list, const DeploymentShare& share);
 

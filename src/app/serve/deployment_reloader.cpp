@@ -19,6 +19,8 @@ namespace {
 constexpr std::chrono::seconds retry_interval{5};
 // A stopped deployment writes its last report meanwhile.
 constexpr std::chrono::seconds linger_time{2};
+// Changes of workloads within this time share one reload.
+constexpr std::chrono::milliseconds discovery_interval{500};
 
 auto find_served(std::vector<std::unique_ptr<ServedDeployment>>& deployments, const std::string& name) {
     return std::ranges::find(deployments, name, &ServedDeployment::name);
@@ -51,14 +53,21 @@ void warn_of_rename(const LoadedConfig& removed, const std::vector<LoadedConfig>
 
 }  // namespace
 
-DeploymentReloader::DeploymentReloader(Parts parts, ConfigRequest request, std::vector<LoadedConfig> listed)
+DeploymentReloader::DeploymentReloader(Parts parts, ConfigRequest request, std::vector<LoadedConfig> listed,
+                                       const std::optional<DeploymentShare>& budget)
     : parts_{std::move(parts)},
       request_{std::move(request)},
       listed_{std::move(listed)},
-      file_budget_{listed_.front().share},
+      file_budget_{budget},
+      budget_{budget},
       retry_{parts_.io} {}
 
 void DeploymentReloader::watch() {
+    if (parts_.discovery != nullptr) {
+        discovery_ticker_.emplace(parts_.io, discovery_interval, [this] {
+            if (steps_ == 0 && parts_.discovery->poll(parts_.deployments)) reload();
+        });
+    }
     if (!request_.config || !read_watched_file(*request_.config)) return;  // inline JSON, or a pipe
     watch_ = watch_file(parts_.io, *request_.config, [this](const Result<std::string>&) {
         failed_.clear();
@@ -76,6 +85,7 @@ void DeploymentReloader::reload_all() {
 void DeploymentReloader::quiet() {
     stopping_ = true;
     watch_.reset();
+    discovery_ticker_.reset();
     retry_.cancel();
 }
 
@@ -87,13 +97,14 @@ void DeploymentReloader::reload() {
     ReviewRequest request{request_, listed_, all ? std::nullopt : file_budget_,
                           failed_,  false,   parts_.last_good};
     const runtime::GpuBudgets in_force = parts_.budget.budgets();
-    for (LoadedConfig& one : request.running) {
-        if (!one.share) continue;
-        one.share->most_gpus = in_force.max;
-        one.share->least_gpus = in_force.min;
-    }
-    boost::asio::post(worker_, [this, all, request = std::move(request)] {
-        boost::asio::post(parts_.io, [this, all, review = review_deployments(request)]() mutable {
+    DeploymentShare& budget = request.budget.emplace(budget_.value_or(DeploymentShare{}));
+    budget.most_gpus = in_force.max;
+    budget.least_gpus = in_force.min;
+    set_budget(request.running, budget);
+    std::function<DeploymentReview(ReviewRequest)> run = review_deployments;
+    if (parts_.discovery != nullptr) run = parts_.discovery->prepare_review();
+    boost::asio::post(worker_, [this, all, run, request = std::move(request)] {
+        boost::asio::post(parts_.io, [this, all, review = run(request)]() mutable {
             if (stopping_) return;
             apply(std::move(review), all);
             finish_step();
@@ -118,6 +129,8 @@ void DeploymentReloader::apply(DeploymentReview review, bool all) {
     if (review.unreadable) review.accepted.refused = parts_.refused;
     report(review.accepted);
     if (review.file_budget) file_budget_ = review.file_budget;
+    budget_ = review.budget;
+    if (parts_.discovery != nullptr) parts_.discovery->take(review);
     const std::vector<LoadedConfig> before = std::exchange(listed_, std::move(review.accepted.list));
     std::vector<std::unique_ptr<ServedDeployment>> stopping;
     for (const LoadedConfig& old : before) {
@@ -139,11 +152,14 @@ void DeploymentReloader::apply(DeploymentReview review, bool all) {
         if (old == nullptr) continue;
         spdlog::info("{}: restarting its planner for {}", name,
                      boost::algorithm::join(changed_settings(*old, one).of_deployment, ", "));
-        next.previous = Version{*old, (*find_served(parts_.deployments, name))->facts()};
+        // The previous workloads of a discovered model may have lost their label.
+        if (!is_discovered(one) && !is_discovered(*old))
+            next.previous = Version{*old, (*find_served(parts_.deployments, name))->facts()};
         stop(name, stopping);
     }
     if (!before.empty() && !listed_.empty()) warn_of_process_settings(before.front(), listed_.front());
-    if (!listed_.empty()) parts_.budget.reconfigure(listed_);
+    parts_.budget.reconfigure(listed_);
+    if (listed_.empty() && budget_) (void)parts_.budget.change({budget_->least_gpus, budget_->most_gpus});
     for (auto& deployment : stopping) release(std::move(deployment));
 }
 
@@ -222,8 +238,12 @@ void DeploymentReloader::start(const Start& next, Result<Prepared> made) {
         spdlog::info("{}: started", name);
         return deployment.start();
     }
-    spdlog::error("configuration: refused {}: {}", name, opened.error().message);
-    parts_.refused[name] = failed_[name] = opened.error().message;
+    if (is_discovered(given)) {
+        parts_.discovery->failed_to_start(name, opened.error().message);
+    } else {
+        spdlog::error("configuration: refused {}: {}", name, opened.error().message);
+        parts_.refused[name] = failed_[name] = opened.error().message;
+    }
     const auto listed = std::ranges::find(listed_, name, name_of);
     if (next.previous) *listed = next.previous->given;
     // Another entry may have taken its workload or its store in the same reload.

@@ -1,4 +1,5 @@
-// Adds, changes and removes the deployments of a running process when its configuration file changes.
+// Adds, changes and removes the deployments of a running process when its configuration file or a labelled
+// workload changes.
 //
 // One reload runs at a time: review the file off the loop, stop what is removed or restarts, wait until those
 // have released their stores and journals, then start the rest. Other deployments are not touched.
@@ -19,6 +20,7 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "app/serve/deployment_review.hpp"
+#include "app/serve/model_discovery.hpp"
 #include "app/serve/serve_budget.hpp"
 #include "app/serve/served_deployment.hpp"
 
@@ -35,9 +37,11 @@ public:
         Refusals& refused;
         Open open;  // a deployment that only lacks start()
         std::optional<std::string> last_good;
+        ModelDiscovery* discovery = nullptr;  // null if no models are discovered
     };
     // `listed`: the running deployments as the file gave them.
-    DeploymentReloader(Parts, ConfigRequest, std::vector<LoadedConfig> listed);
+    DeploymentReloader(Parts, ConfigRequest, std::vector<LoadedConfig> listed,
+                       const std::optional<DeploymentShare>& budget);
 
     void watch();
     // Also undoes the changes that were made over HTTP.
@@ -80,7 +84,8 @@ private:
     ConfigRequest request_;
     std::vector<LoadedConfig> listed_;
     std::optional<DeploymentShare> file_budget_;
-    Refusals failed_;  // to start; tried again only when the file changes
+    std::optional<DeploymentShare> budget_;  // of the last reload
+    Refusals failed_;                        // to start; tried again only when the file changes
     std::vector<std::string> problems_;
     std::vector<Start> starts_;  // they wait for the deployments that are stopping
     std::list<Stopped> stopped_;
@@ -90,6 +95,7 @@ private:
     bool stopping_ = false;
     std::shared_ptr<void> watch_;
     boost::asio::steady_timer retry_;
+    std::optional<traffic::Ticker> discovery_ticker_;
     boost::asio::thread_pool worker_{1};
 };
 

@@ -9,15 +9,7 @@
 #include "app/serve/config_preflight.hpp"
 
 namespace dynaplan::app {
-namespace {
 
-struct CheckedEntry {
-    GraphFacts facts;
-    std::vector<std::string> warnings;
-};
-
-// Adds to the entry's problems. At the start, an API server that does not answer is no fault of the entry:
-// `serve` waits for it, because the budget needs to know what the deployment holds.
 CheckedEntry check_entry(LoadedConfig& entry, const Environment& environment, bool at_start) {
     const Preflight found = preflight({{entry}, {}, {}}, environment, PreflightMode::strict);
     CheckedEntry checked{{}, found.warnings};
@@ -32,19 +24,19 @@ CheckedEntry check_entry(LoadedConfig& entry, const Environment& environment, bo
         entry.problems = read.facts ? completed.problems : read.problems;
     for (const std::string& remark : read.remarks)
         checked.warnings.push_back(name_of(entry) + ": kubernetes: " + remark);
+    checked.answered = read.facts || read.wrong;
     checked.facts = std::move(read.facts);
     return checked;
 }
 
-void keep_budget_in_force(const ReviewRequest& request, std::vector<LoadedConfig>& file) {
-    if (!request.previous_budget || request.running.empty()) return;
-    const DeploymentShare in_force = request.running.front().share.value_or(DeploymentShare{});
-    for (LoadedConfig& entry : file) {
-        if (!entry.share) continue;
-        DeploymentShare& share = *entry.share;
-        if (share.most_gpus == request.previous_budget->most_gpus) share.most_gpus = in_force.most_gpus;
-        if (share.least_gpus == request.previous_budget->least_gpus) share.least_gpus = in_force.least_gpus;
-    }
+namespace {
+
+void keep_budget_in_force(const ReviewRequest& request, LoadedConfig& entry) {
+    if (!request.previous_budget || !request.budget || !entry.share) return;
+    DeploymentShare& share = *entry.share;
+    if (share.most_gpus == request.previous_budget->most_gpus) share.most_gpus = request.budget->most_gpus;
+    if (share.least_gpus == request.previous_budget->least_gpus)
+        share.least_gpus = request.budget->least_gpus;
 }
 
 }  // namespace
@@ -54,14 +46,16 @@ DeploymentReview review_deployments(const ReviewRequest& request) {
     LoadedDeployments file = load_deployments(request.config);
     DeploymentReview review{{request.running, {}, file.problems}, {}, request.previous_budget};
     const auto named = [](const LoadedConfig& entry) { return entry.share.has_value(); };
-    if (file.list.empty() || !std::ranges::all_of(file.list, named)) {
+    review.budget = request.budget;
+    const bool has_defaults = request.discovers && file.defaults && file.defaults->loaded.ok();
+    if ((file.list.empty() && !has_defaults) || !std::ranges::all_of(file.list, named)) {
         if (file.ok()) review.accepted.problems.emplace_back("removing `deployments` requires a restart");
         review.accepted.problems.emplace_back("reload failed; keeping previous config");
         review.unreadable = true;
         return review;
     }
-    const std::optional<DeploymentShare> file_budget = file.list.front().share;
-    keep_budget_in_force(request, file.list);
+    const std::optional<DeploymentShare> file_budget = file.first().share;
+    for (LoadedConfig& entry : file.list) keep_budget_in_force(request, entry);
     const bool at_start = request.at_start;
     std::map<std::string, CheckedEntry> checked;
     for (LoadedConfig& entry : file.list) {
@@ -73,8 +67,20 @@ DeploymentReview review_deployments(const ReviewRequest& request) {
         if (entry.ok() && (before == nullptr || !changed_settings(*before, entry).of_deployment.empty()))
             checked[name] = check_entry(entry, request.config.environment, at_start);
     }
-    review.accepted = accept_deployments(request.running, file.list);
-    if (review.accepted.problems.empty() && std::ranges::any_of(file.list, &LoadedConfig::ok))
+    review.accepted =
+        file.list.empty() ? AcceptedDeployments{} : accept_deployments(request.running, file.list);
+    review.file = file.list;
+    if (has_defaults) {
+        review.defaults = file.defaults;
+        keep_budget_in_force(request, review.defaults->loaded);
+        review.budget = review.defaults->loaded.share;
+    } else if (request.discovers && file.defaults) {
+        review.accepted.problems.push_back(file.defaults->loaded.problems.front() +
+                                           "; keeping previous defaults");
+    }
+    if (!review.accepted.list.empty()) review.budget = review.accepted.list.front().share;
+    if (review.accepted.problems.empty() &&
+        (has_defaults || std::ranges::any_of(file.list, &LoadedConfig::ok)))
         review.file_budget = file_budget;
     // One that starts later is reviewed again when it runs.
     if (review.accepted.problems.empty() && review.accepted.refused.empty() && checked.empty()) copy.keep();

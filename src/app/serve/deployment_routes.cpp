@@ -87,10 +87,13 @@ void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts) {
         for (const auto& deployment : deployments_) list.push_back(deployment.get());
         return list;
     };
-    const auto write_process = [this](wire::JsonWriter& w) {
+    const auto write_process = [this, discovery_warnings = parts.discovery_warnings](wire::JsonWriter& w) {
         const std::int64_t budget = seats_.budgets().max;
         w.member_or_null("budget", budget < 0 ? std::nullopt : std::optional{budget});
         w.member("config_error", config_problem_(""));
+        w.key("discovery_warnings").begin_array();
+        for (const std::string& warning : discovery_warnings("")) w.value(warning);
+        w.end_array();
     };
     add_operator_routes(add, {io_, parts.ledgers, running, write_process});
 }

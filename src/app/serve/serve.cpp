@@ -100,6 +100,10 @@ public:
             deployments_[i]->listen_at(http_->address());
             if (auto opened = deployments_[i]->open_sources(); !opened) return named(i, opened.error());
         }
+        if (!loaded_.defaults) return {};
+        auto discovery = ModelDiscovery::open(io_, *loaded_.defaults, request_.environment);
+        if (!discovery) return tl::unexpected{discovery.error()};
+        discovery_ = std::move(*discovery);
         return {};
     }
 
@@ -120,16 +124,16 @@ public:
         // The first address in the log is the planner's own: scripts go by it.
         for (const auto& deployment : deployments_) deployment->start();
         if (budget_) {
-            reloader_.emplace(
-                DeploymentReloader::Parts{io_, deployments_, *budget_, refused_,
-                                          std::bind_front(&Program::open_late, this), options_.last_good},
-                request_, listed);
+            reloader_.emplace(DeploymentReloader::Parts{io_, deployments_, *budget_, refused_,
+                                                        std::bind_front(&Program::open_late, this),
+                                                        options_.last_good, discovery_.get()},
+                              request_, listed, first().share);
             reloader_->watch();
         } else if (options_.watch_config) {
             file_watch_ =
                 watch_file(io_, request_.config.value_or(""), [this](const auto&) { reload(false); });
         }
-        from_file_ = started_with_ = listed.front();
+        if (!budget_) from_file_ = started_with_ = listed.front();
         io_.run();
         for (const auto& deployment : deployments_) deployment->begin_to_finish();
         for (const auto& deployment : deployments_) deployment->close_journal(end_by_);
@@ -143,7 +147,7 @@ public:
     [[nodiscard]] std::chrono::steady_clock::time_point end_by() const { return end_by_ + last_moments; }
 
 private:
-    [[nodiscard]] const LoadedConfig& first() const { return loaded_.list.front(); }
+    [[nodiscard]] const LoadedConfig& first() const { return loaded_.first(); }
 
     [[nodiscard]] tl::unexpected<Error> named(std::size_t deployment, const Error& error) const {
         const std::string& name = deployments_[deployment]->name();
@@ -151,10 +155,19 @@ private:
     }
 
     [[nodiscard]] ServedDeployment::Parts parts() {
-        return {io_,      zmq_,
-                studies_, texts_,
-                *access_, [this] { return http_ ? http_->too_slow() : 0; },
-                ledgers_, std::bind_front(&Program::config_problem, this)};
+        return {io_,
+                zmq_,
+                studies_,
+                texts_,
+                *access_,
+                [this] { return http_ ? http_->too_slow() : 0; },
+                ledgers_,
+                std::bind_front(&Program::config_problem, this),
+                std::bind_front(&Program::discovery_warnings, this)};
+    }
+
+    [[nodiscard]] std::vector<std::string> discovery_warnings(const std::string& name) const {
+        return discovery_ ? discovery_->warnings(name) : std::vector<std::string>{};
     }
 
     // Without a name, of any deployment.
@@ -301,8 +314,9 @@ private:
     boost::asio::thread_pool texts_{1};
     boost::asio::thread_pool ledgers_{1};
     std::optional<boost::asio::thread_pool> traces_;  // reads warm-up traces
-    std::optional<DeploymentReloader> reloader_;      // only where there are several
-    std::shared_ptr<void> file_watch_;                // only where there is one
+    std::unique_ptr<ModelDiscovery> discovery_;
+    std::optional<DeploymentReloader> reloader_;  // only where there are several
+    std::shared_ptr<void> file_watch_;            // only where there is one
     boost::asio::signal_set signals_;
 };
 
@@ -318,12 +332,13 @@ int serve(const LoadedDeployments& given, const ConfigRequest& request, const Re
     // Until there is something to end in order. As the first process of a container nobody else does it.
     std::signal(SIGTERM, end_now);
     LoadedDeployments loaded = given;
-    log_to_stderr(loaded.list.front().config.log);
+    log_to_stderr(loaded.first().config.log);
     std::vector<GraphFacts> facts;
     if (const int code = read_deployments(loaded, request.environment, facts, !options.may_fall_back);
         code != 0)
         return code;
     for (LoadedConfig& one : loaded.list) drop_unwritable_defaults(one);
+    if (loaded.defaults) drop_unwritable_defaults(loaded.defaults->loaded);
     ::mallopt(M_MMAP_THRESHOLD, kept_free_bytes);
     ::mallopt(M_TRIM_THRESHOLD, kept_free_bytes);
     std::vector<RestoredPlanner> planners;

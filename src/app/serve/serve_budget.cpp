@@ -98,7 +98,7 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
 }
 
 Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
-    first_ = loaded.list.front();
+    first_ = loaded.first();
     auto arbiter = budget::Arbiter::create(config_of(loaded.list, config_of({first_}, {})));
     if (!arbiter) return tl::unexpected{arbiter.error()};
     runtime::SharedBudget::Parts parts{

@@ -56,6 +56,8 @@ public:
         boost::asio::thread_pool& ledgers;        // one thread
         // Why the file is not in force for the named deployment; empty if it is.
         std::function<std::string(const std::string&)> config_problem;
+        // As ModelDiscovery::warnings().
+        std::function<std::vector<std::string>(const std::string&)> discovery_warnings;
     };
     // `name` belongs to each entry of the log; empty where there is one deployment.
     ServedDeployment(std::string name, const LoadedConfig& loaded, const Parts&);

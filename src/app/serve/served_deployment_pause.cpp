@@ -113,7 +113,7 @@ void ServedDeployment::fail_pause_calls() {
 }
 
 std::vector<std::string> ServedDeployment::own_warnings() {
-    std::vector<std::string> warnings;
+    std::vector<std::string> warnings = parts_.discovery_warnings(name_);
     if (const auto& pause = api_->pauses().current()) warnings.push_back(pause->message);
     if (kubernetes_) std::ranges::move(kubernetes_->pauses().warnings(), std::back_inserter(warnings));
     if (const std::string problem = parts_.config_problem(name_); !problem.empty())

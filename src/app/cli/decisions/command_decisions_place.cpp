@@ -127,6 +127,7 @@ Result<HttpPlace> process_place(PlaceOptions options) {
     request.config = options.config;
     request.environment = process_environment();
     const LoadedDeployments loaded = load_deployments(request);
+    if (loaded.ok()) return http_place_of(options, loaded.first().config.http);
     const auto valid = std::ranges::find_if(loaded.list, &LoadedConfig::ok);
     if (valid == loaded.list.end()) return failure(fmt::format("{}", fmt::join(loaded.problems, "\n")));
     return http_place_of(options, valid->config.http);

@@ -19,9 +19,9 @@ namespace {
 
 // Keeps the entries of `deployments` that can run, if there are any.
 Refusals drop_invalid(LoadedDeployments& loaded, const ConfigRequest& request) {
-    log_to_stderr(loaded.list.front().config.log);
+    log_to_stderr(loaded.first().config.log);
     AcceptedDeployments accepted = review_deployments({request, {}, {}, {}, true}).accepted;
-    if (accepted.list.empty()) return {};
+    if (loaded.defaults ? !loaded.defaults->loaded.ok() : accepted.list.empty()) return {};
     for (const auto& [name, cause] : accepted.refused)
         spdlog::error("configuration: refused {}: {}", name, cause);
     loaded.list = std::move(accepted.list);
@@ -45,7 +45,7 @@ int serve_from(const ConfigRequest& file, const ConfigRequest& request, const Se
     tell_lines("warning: ", loaded.warnings);
     tell_lines("", loaded.problems);
     if (!loaded.ok() || (whole && !refused.empty())) return exit_code::usage;
-    log_to_stderr(loaded.list.front().config.log);
+    log_to_stderr(loaded.first().config.log);
     const Preflight found = preflight(loaded, request.environment, PreflightMode::serve);
     for (const std::string& warning : found.warnings) spdlog::warn("{}", warning);
     for (const std::string& problem : found.problems) spdlog::error("{}", problem);

@@ -87,6 +87,8 @@ std::string status_text(const nlohmann::ordered_json& status) {
             if (!told) warn(rows.back().front() + ": " + warning);
         }
     }
+    for (const std::string& warning : status.value("discovery_warnings", std::vector<std::string>{}))
+        warn(warning);
     const auto budget = number_at(status, "budget");
     return table_text(rows) +
            (budget && gpus ? figure_text(gpus) + " of " + figure_text(budget) + " GPUs are in use.\n" : "") +
