@@ -199,7 +199,8 @@ class Chart(PodCase):
         self.helm("install", "dynaplan", CHART, "--namespace", other.namespace, **values)  # The same name does not clash.
 
     def test_invalid_values_are_refused(self):
-        for values, message in (({"graph": ""}, "graph"), ({"image": {}}, "repository"), ({"replicas": 0}, "replicas"),
+        for values, message in (({"config": {"kubernetes": {"discover_namespaces": ["a"]}}}, "config.deployments"),
+                                ({"image": {}}, "repository"), ({"replicas": 0}, "replicas"),
                                 ({"replicaCount": 2}, "replicaCount"), ({"serviceAccount": {"create": False}}, "serviceAccount.name"),
                                 ({"replicas": 2, "persistence": {"enabled": True}}, "ReadWriteMany"),
                                 ({"persistence": {"existingClaim": "mine"}}, "persistence.enabled"),

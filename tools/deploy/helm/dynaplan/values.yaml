@@ -1,3 +1,6 @@
+# If the values name no model, the planner scales the workloads of its namespace that have the label dynaplan/managed=true.
+# For other namespaces, set config.kubernetes.discover_namespaces. See docs/guides/teams.md.
+
 # The DynamoGraphDeployment to scale, in config.kubernetes.namespace or else the release's namespace.
 # To scale a Deployment or another workload, set config.kubernetes.decode_workload instead. See docs/guides/vllm.md.
 # For several workloads or components with different prices, list them in config.pools.
@@ -58,6 +61,7 @@ serviceAccount:
   annotations: {}
 # A Role in each namespace that has a graph or workload of this release.
 # With config.kubernetes.watch_nodes, also a ClusterRole that reads nodes.
+# A Role in each namespace in which models are discovered, or a ClusterRole if that is "*".
 rbac:
   create: true
   # Lets the planner record its decisions as Events, which `kubectl describe` shows.
@@ -84,6 +88,7 @@ prometheusRule:
   enabled: false
   labels: {}
 
+# Beyond about 100 models, raise the memory limit to 1Gi or more.
 resources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 512Mi}

@@ -59,10 +59,33 @@ A template can only return text, so these return JSON.
       "namespace" (include "dynaplan.targetNamespace" (list $root (get $settings "kubernetes.namespace"))) | toJson -}}
 {{- end }}
 
+{{/* Not empty if the values name a model at the top level. */}}
+{{- define "dynaplan.namesModel" -}}
+{{- $settings := include "dynaplan.settings" (list (.Values.config | default dict)) | fromJson -}}
+{{- $names := pick $settings "pools" "scrape.targets" "kubernetes.graph" "kubernetes.decode_workload" "kubernetes.prefill_workload" -}}
+{{- if or .Values.graph (values $names | compact) }}true{{ end -}}
+{{- end }}
+
+{{/* The namespaces in which labelled workloads become models. A release that names no model looks in its own. */}}
+{{- define "dynaplan.discoverNamespaces" -}}
+{{- $settings := include "dynaplan.settings" (list (.Values.config | default dict)) | fromJson -}}
+{{- $namespaces := get $settings "kubernetes.discover_namespaces" | default list | toStrings | uniq -}}
+{{- if and (has "*" $namespaces) (gt (len $namespaces) 1) -}}
+  {{- fail "config.kubernetes.discover_namespaces: list either namespaces, or only \"*\"" -}}
+{{- end -}}
+{{- if $settings.deployments -}}
+{{- else if not (include "dynaplan.namesModel" .) -}}
+  {{- $namespaces = $namespaces | default (list (include "dynaplan.targetNamespace" (list . (get $settings "kubernetes.namespace")))) -}}
+{{- else if $namespaces -}}
+  {{- fail "with config.kubernetes.discover_namespaces, move the graph, workloads, pools and scrape.targets to an entry of config.deployments" -}}
+{{- end -}}
+{{- toJson $namespaces -}}
+{{- end }}
+
 {{/* All fleets, in the order of config.deployments. */}}
 {{- define "dynaplan.fleets" -}}
 {{- $fleets := list -}}
-{{- range (.Values.config | default dict).deployments | default (list dict) -}}
+{{- range (.Values.config | default dict).deployments | default (include "dynaplan.namesModel" . | empty | ternary list (list dict)) -}}
   {{- $fleets = append $fleets (include "dynaplan.fleet" (list $ .) | fromJson) -}}
 {{- end -}}
 {{- toJson $fleets -}}

@@ -104,6 +104,9 @@ annotations:
   {{- end -}}
 {{- end -}}
 
+{{- with include "dynaplan.discoverNamespaces" . | fromJsonArray -}}
+  {{- include "dynaplan.set" (list $config "kubernetes.discover_namespaces" .) -}}
+{{- end -}}
 {{- if not .Values.graph -}}
   {{- $_ := set $config "environment" ($config.environment | default "kubernetes") -}}
 {{- end -}}
@@ -118,8 +121,10 @@ annotations:
 {{- define "dynaplan.checksum" -}}
 {{- $config := include "dynaplan.config" . | fromYaml -}}
 {{- $runtime := .Files.Get "files/runtime-settings.json" | fromJson -}}
-{{- if $config.deployments -}}
-  {{- $kept := dict "deployments" true -}}
+{{- if or $config.deployments (include "dynaplan.discoverNamespaces" . | fromJsonArray) -}}
+  {{- $settings := include "dynaplan.settings" (list $config) | fromJson -}}
+  {{- $kept := pick $settings "kubernetes.discover_namespaces" "kubernetes.max_models" "kubernetes.max_models_per_namespace" -}}
+  {{- $_ := set $kept "deployments" true -}}
   {{- range $name, $value := $config -}}
     {{- if and (ne $name "deployments") (regexMatch (include "dynaplan.processSettings" .) $name) -}}
       {{- $_ := set $kept $name $value -}}

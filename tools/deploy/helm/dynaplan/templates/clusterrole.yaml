@@ -1,4 +1,8 @@
 {{- $watchesNodes := false }}
+{{- if include "dynaplan.discoverNamespaces" . | fromJsonArray }}
+{{- $settings := include "dynaplan.settings" (list (.Values.config | default dict)) | fromJson }}
+{{- $watchesNodes = include "dynaplan.isTrue" (get $settings "kubernetes.watch_nodes") }}
+{{- end }}
 {{- range include "dynaplan.fleets" . | fromJsonArray }}
 {{- $watchesNodes = or $watchesNodes (include "dynaplan.isTrue" (get .settings "kubernetes.watch_nodes")) }}
 {{- end }}

@@ -48,7 +48,7 @@ spec:
             - /etc/dynaplan/planner.yaml
             - --watch-config
             - --last-good-config=last-good.yaml
-            {{- if (.Values.config | default dict).deployments }}
+            {{- if or (.Values.config | default dict).deployments (include "dynaplan.discoverNamespaces" . | fromJsonArray) }}
             - --skip-invalid-deployments
             {{- end }}
             {{- with .Values.extraArgs }}
