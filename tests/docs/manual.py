@@ -29,6 +29,7 @@ TESTED_BY = {
     "docs/guides/kubernetes-dynamo.md": "tests/integration/kubernetes/guide_test.py",
     "docs/guides/llm-d.md": "tests/integration/kubernetes/llm_d_guide_test.py",
     "docs/examples/drain-scheduler/": "tests/program/drain_program_test.py",
+    "docs/guides/teams.md": "tests/integration/kubernetes/labels_test.py",
     "docs/guides/update.md": "tests/integration/kubernetes/operator_actions_test.py",
     "docs/guides/vllm.md": "tests/integration/kubernetes/vllm_guide_test.py",
     "docs/examples/nats-and-etcd/": "tests/program/examples_test.py",

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Makes the pictures of the README and the monitoring guide, and prints the README's sample output.
 
-One planner with the README's Helm values scales three models of stand-in vLLM engines through a wave of load, for 30 minutes.
+One planner with the README's settings scales three models of stand-in vLLM engines through a wave of load, for 30 minutes.
 A local scheduler takes the place of Kubernetes.
 Usage: readme_picture.py DYNAPLAN
 """
@@ -34,11 +34,8 @@ def rate(wave: tuple[float, float, float], elapsed: float) -> float:
 
 
 def readme_settings() -> dict:
-    settings = yaml.safe_load(re.search(r"--values - <<EOF\n(.*?)EOF", (ROOT / "README.md").read_text(), re.S)[1])["config"]
-    entries = settings.pop("deployments")
-    assert [entry["name"] for entry in entries] == list(WAVES), "give each model of the README a wave"
-    assert all(entry.keys() <= {"name", "kubernetes", "scrape"} for entry in entries), "the settings of single models are not passed on"
-    return settings
+    pairs = re.findall(r"(?:config\.|dynaplan/)(\w+)=([\d.]+)", (ROOT / "README.md").read_text())
+    return {"mode": "agg"} | {name: yaml.safe_load(value) for name, value in pairs}
 
 
 class SlowModels(Models):

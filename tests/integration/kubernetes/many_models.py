@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the API requests and the memory of the chart's planner with many steady models, on a real API server.
+"""Measures the API requests, the CPU and the memory of the chart's planner with many steady models, on a real API server.
 
 The Deployments' pods are ready and scraped. Pods of others share their namespace."""
 
@@ -9,6 +9,7 @@ import concurrent.futures
 import datetime
 import ipaddress
 import json
+import os
 import pathlib
 import re
 import resource
@@ -71,6 +72,11 @@ def memory_mb(planner: Planner, field: str) -> float:
     return int(re.findall(rf"{field}:\s+(\d+)", pathlib.Path(f"/proc/{planner.process.pid}/status").read_text())[0]) * 1024 / 1e6
 
 
+def cpu_seconds(planner: Planner) -> float:
+    user, system = pathlib.Path(f"/proc/{planner.process.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+
+
 def total(planner: Planner, metric: str, wanted_label: str) -> float:
     """The sum over all deployments."""
     return sum(map(float, re.findall(rf"^{metric}{{.*{wanted_label}.*}} (\S+)$", str(planner.call("GET", "/metrics")[1]), re.MULTILINE)))
@@ -105,6 +111,9 @@ class ManyModels(PodCase):
             entries.append({"name": name, "kubernetes": {"decode_workload": f"deployment/{name}"}} | scrape[self.options.targets])
         config = {"mode": "agg", "ttft": 500, "itl": 50, "min_endpoint": self.options.pods,
                   "max_gpu_budget": 2 * self.options.models * self.options.pods, "deployments": entries}
+        if self.options.discover:
+            del config["deployments"]
+            config["kubernetes"] = dict.fromkeys(("max_models", "max_models_per_namespace"), self.options.models)
         values = self.folder / "values.json"
         values.write_text(json.dumps({"image": {"repository": "registry.invalid/dynaplan"}, "config": config}))
         self.run_tool("helm", "install", "dynaplan", CHART, "--values", values)
@@ -116,7 +125,7 @@ class ManyModels(PodCase):
             items: list[Json] = self.api.request("GET", f"{self.api.path('pods')}?labelSelector=app%3D{name}&resourceVersion=0")["items"]
             return items if len(items) == self.options.pods else []
 
-        self.api.create({"kind": "Deployment", "metadata": {"name": name}, "spec": {
+        self.api.create({"kind": "Deployment", "metadata": {"name": name, "labels": {"dynaplan/managed": "true"}}, "spec": {
             "replicas": self.options.pods, "selector": {"matchLabels": {"app": name}}, "template": template(name, self.engine_port)}})
         has_service = self.options.targets == "services"
         for pod, host in zip(until(pods, f"{name} has its pods", SETUP_TIMEOUT_S), self.hosts[name]):
@@ -148,15 +157,18 @@ class ManyModels(PodCase):
         planner = self.run_pod(planner_pod)
 
         def is_steady() -> bool:
-            leads = [one["leader"] for one in planner.call("GET", "/v1/deployments")[1]["deployments"]]
+            leads = [one["leader"] and not one["advisory"] for one in planner.call("GET", "/v1/status")[1]["deployments"]]
             return leads == [True] * models and total(planner, "dynaplan_scrape_targets", 'state="up"') == pods
 
-        until(is_steady, "the planner leads all models and scrapes all pods")
+        started = time.time()
+        until(is_steady, "the planner leads all models and scrapes all pods", SETUP_TIMEOUT_S)
+        print(f"all models run {time.time() - started:.1f} s after the planner began to listen")
+        cpu_before, log_before = cpu_seconds(planner), len(planner.err.text)
         pages_before, begin, sizes = total(planner, "dynaplan_engine_scrapes_total", 'result="ok"'), time.time(), []
         for _ in range(5):
             time.sleep(seconds / 5)
             sizes.append(memory_mb(planner, "VmRSS"))
-        end = time.time()
+        end, cpu = time.time(), cpu_seconds(planner) - cpu_before
         pages = total(planner, "dynaplan_engine_scrapes_total", 'result="ok"') - pages_before
         requests = self.requests(begin, end)
         print(f"{models} models of {self.options.pods} pods ({pod_bytes / 1000:.1f} kB each) among {self.options.others} others, "
@@ -164,9 +176,11 @@ class ManyModels(PodCase):
         for kind, count in requests.most_common():
             print(f"  {kind}: {count / (end - begin):.2f}")
         print(f"requests a second: {requests.total() / (end - begin):.2f}")
+        threads, files = (len(os.listdir(f"/proc/{planner.process.pid}/{folder}")) for folder in ("task", "fd"))
+        print(f"CPU: {cpu / (end - begin):.2f} cores; {threads} threads, {files} open files")
         print(f"peak memory: {memory_mb(planner, 'VmHWM'):.0f} MB (after each fifth: {', '.join(f'{size:.0f}' for size in sizes)})")
         self.assertEqual({self.api.get("deployments", name)["metadata"]["generation"] for name in self.hosts}, {1}, "a model was scaled")
-        self.assertNotIn("lost leadership", planner.err.text)
+        self.assertNotIn("lost leadership", planner.err.text[log_before if self.options.discover else 0:])
         until(is_steady, "the planner still leads all models and scrapes all pods")
 
 
@@ -179,7 +193,10 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=600, help="how long to measure; the default includes renewals of all watches")
     parser.add_argument("--targets", choices=("pods", "services", "urls"), default="pods",
                         help="how the planner finds the engines; with services it reaches the API server through a proxy, without TLS")
+    parser.add_argument("--discover", action="store_true", help="list no model in the values, so that the planner goes by their labels")
     options = parser.parse_args()
+    if options.discover and options.targets != "pods":
+        parser.error("--discover needs --targets pods")
     if min(options.models, options.pods, options.seconds) < 1:
         parser.error("--models, --pods and --seconds must be at least 1")
     run.find_programs()

@@ -11,7 +11,7 @@ from harness.dynamo_operator import label
 from harness.support import ROOT, until
 from harness.workloads import CALM, OVERLOAD, QUICK, WorkloadCase
 
-INSTALL, COMMANDS = re.findall(r"```sh\n(.*?)```", (ROOT / "README.md").read_text().partition("## Scale three models")[2], re.S)
+INSTALL, ADOPT, COMMANDS = re.findall(r"```sh\n(.*?)```", (ROOT / "README.md").read_text().partition("## Scale three models")[2], re.S)
 MODELS = ("chat", "code", "summ")
 SETTINGS = {name: value for name, value in QUICK.items() if name not in ("max_gpu_budget", "itl")}
 UPGRADE = "helm upgrade dynaplan tools/deploy/helm/dynaplan --reuse-values --set "
@@ -37,6 +37,11 @@ class Readme(WorkloadCase):
         self.shell(INSTALL)
         (pod,) = self.planner_pods()
         planner = self.run_pod(pod, SETTINGS)
+        self.shell(ADOPT.splitlines()[0])
+        assert_describes(self, "deployment", "chat", "Normal", "Measuring", "Dynaplan only measures the model chat")
+        self.shell("".join(ADOPT.replace("chat", name) for name in MODELS))
+        for name in MODELS:
+            assert_describes(self, "deployment", name, "Normal", "Accepted", f"Dynaplan scales the model {name} with ttft 500 ms")
         until(lambda: all(row["saved_cost"] is not None and row["requests"] for row in planner.call("GET", "/v1/usage")[1]["deployments"]),
               "every model has served requests")
         # Commands in a pod need a real kubelet.

@@ -99,7 +99,7 @@ class VllmGuide(WorkloadCase):
                 "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": {"name": f"keda-hpa-{name}"},
                 "spec": {"maxReplicas": 8, "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": name}}}))
             self.shell(f"kubectl apply -f {autoscaler}")
-        switch, back = re.findall(r"```sh\n(.*?)```", KEDA_GUIDE.replace("-f chat-", f"-f {self.folder}/chat-"), re.S)
+        switch, back = re.findall(r"```sh\n(.*?)```", KEDA_GUIDE.replace("-f chat-", f"-f {self.folder}/chat-"), re.S)[-2:]
         planner = self.install_two_advised_models()
         self.shell(switch)
         self.assertEqual(self.writable_workloads(), {"chat"})
