@@ -229,7 +229,7 @@ private:
         auto opened = LiveHttp::open(io_, first(), *access_, std::move(handles));
         if (!opened) return tl::unexpected{opened.error()};
         http_ = std::move(*opened);
-        http_->set_deployments(deployments_.size());
+        http_->set_deployments(std::max<std::size_t>(deployments_.size(), 1));
         return {};
     }
 

@@ -37,6 +37,9 @@ class Readme(WorkloadCase):
         self.shell(INSTALL)
         (pod,) = self.planner_pods()
         planner = self.run_pod(pod, SETTINGS)
+        self.assertEqual([planner.call("GET", path)[0] for path in ("/", "/readyz", "/v1/deployments")], [200] * 3)
+        for command in ("status", "usage"):
+            self.run_tool(self.dynaplan, command, "--url", planner.url)
         self.shell(ADOPT.splitlines()[0])
         assert_describes(self, "deployment", "chat", "Normal", "Measuring", "Dynaplan only measures the model chat")
         self.shell("".join(ADOPT.replace("chat", name) for name in MODELS))
