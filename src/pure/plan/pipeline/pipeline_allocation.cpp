@@ -135,7 +135,14 @@ PerRole<Allocated> Pipeline::allocate_to_pools(PerRole<Allocated> roles, const P
                 counts_of(market, [&](const PoolView& pool) { return in.pools[pool.index].desired.count(); });
         own.workloads = workloads_of(market, result.proposal.target, in, config_);
         if (own.closed) continue;
-        own.cut_by_budget = std::ranges::count(result.proposal.reasons, PoolReason::budget) > 0;
+        // The safety limits keep within a pool's grant by themselves, so one that binds does not turn them
+        // off.
+        for (std::size_t i = 0; i < market.pools.size(); ++i) {
+            const Replicas wanted = result.needs[i].wanted;
+            if (result.proposal.reasons[i] == PoolReason::budget &&
+                wanted <= market.pools[i].granted.value_or(wanted))
+                own.cut_by_budget = true;
+        }
         const Replicas granted = state(role).mix.commit(market, pooled[role].demand, result.proposal);
         const Reason reason = result.limited_by.value_or(Reason::budget_capped);
         clamp_to(own.limited, granted, clamp_of(reason), reason);
