@@ -38,7 +38,7 @@ class GpuTypes(ModelsCase):
         self.wait_serving("chat", 2)
         self.wait_serving("embed", 3)
         self.wait_status("NVIDIA-L40S, matches no single entry")
-        until(lambda: any((event["involvedObject"]["name"], event["reason"]) == ("draw", "GpuBudget") for event in self.api.items("events")),
+        until(lambda: any((one["involvedObject"]["name"], one["reason"]) == ("draw", "GpuBudget") for one in self.api.items("events")),
               "an Event names the type without a budget")
 
         self.set_rate("embed", QUIET)

@@ -214,6 +214,18 @@ TEST_CASE("quotas: a huge minimum borrows free GPUs, and gives them back to anot
     }
 }
 
+TEST_CASE("quotas: a model that is only measured holds no GPUs") {
+    PlannerConfig measured = quota_config();
+    measured.advisory = measured.measure_only = true;
+    QuotaProcess process;
+    process.add(measured, {"L4"}).replicas = {5};
+    QuotaModel& scaled = process.add(quota_config(), {"L4"});
+    process.start({{}, {{"a", Gpus{6}}}});
+    scaled.want(9);
+    process.run();
+    CHECK(process.sizes() == "5 6");
+}
+
 TEST_CASE("quotas: a limit of 0 leaves each role its last replica") {
     QuotaProcess process;
     process.add(quota_config(Mode::disagg), {"L4", "L4"}).replicas = {3, 3};
