@@ -144,7 +144,7 @@ Arbiter::Plan Arbiter::plan_with_quotas(TimePoint now) const {
     const std::vector<double> granted = divide_budgets(budgets(false), bids);
     for (std::size_t k = 0; k < bids.size(); ++k) {
         Gpus& limit = plan.limit[bids[k].seat];
-        limit = limit + Gpus{static_cast<std::int64_t>(std::max(granted[k], bids[k].kept))};
+        limit = limit + Gpus{static_cast<std::int64_t>(granted[k])};
     }
     leave_room(plan);
     return plan;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <map>
 #include <numeric>
 #include <utility>
@@ -16,6 +17,11 @@ class Divider {
 public:
     Divider(Budgets budgets, std::span<const Bid> bids)
         : budgets_{std::move(budgets)}, bids_{bids}, granted_(bids.size()), offered_(bids.size()) {}
+
+    void give(std::size_t i, double gpus) {
+        granted_[i] += gpus;
+        budgets_.take(bids_[i].seat, Gpus{static_cast<std::int64_t>(gpus)});
+    }
 
     std::vector<double> run() {
         for (const bool with_advice : {false, true}) {
@@ -142,7 +148,14 @@ std::vector<Gpus> Budgets::equal_parts() const {
 }
 
 std::vector<double> divide_budgets(Budgets budgets, std::span<const Bid> bids) {
-    return Divider{std::move(budgets), bids}.run();
+    std::vector<double> shares = Divider{budgets, bids}.run();
+    if (std::ranges::equal(bids, shares, std::less_equal{}, &Bid::kept)) return shares;
+    // What is kept above a share never becomes free. The others keep what they hold within theirs, and
+    // divide what is really left.
+    Divider rest{std::move(budgets), bids};
+    for (std::size_t i = 0; i < bids.size(); ++i)
+        rest.give(i, std::max(bids[i].kept, std::min(shares[i], bids[i].claim.held)));
+    return rest.run();
 }
 
 }  // namespace dynaplan::budget

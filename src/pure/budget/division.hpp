@@ -42,7 +42,7 @@ struct Bid {
     bool advice = false;  // beyond `kept`, it gets only what no other bid wants
 };
 
-// What each bid gets. No budget is exceeded.
+// What each bid gets. Only what bids keep can exceed a budget.
 [[nodiscard]] std::vector<double> divide_budgets(Budgets, std::span<const Bid>);
 
 }  // namespace dynaplan::budget

@@ -7,6 +7,7 @@
 
 #include "asks.hpp"
 #include "budget/call.hpp"
+#include "budget/grant_json.hpp"
 
 namespace dynaplan::budget {
 namespace {
@@ -205,6 +206,23 @@ TEST_CASE("quotas: more models, minimums and values do not raise the share of a 
     }
 }
 
+std::string state_of(const Tenants& tenants) {
+    std::string text;
+    wire::JsonWriter w{text};
+    w.begin_object().member("total", tenants.arbiter.config().most.count());
+    write_quotas(w, tenants.arbiter);
+    w.end_object();
+    for (std::size_t i = 0; i < tenants.asks.size(); ++i) {
+        for (std::size_t k = 0; const Grant& grant : tenants.arbiter.parts(static_cast<std::int64_t>(i))) {
+            const Ask& part = tenants.asks[i][k++];
+            text += '\n' + part.name_space + ", replicas of " +
+                    std::to_string(part.role.decode->each.count()) + ": ";
+            append_grant_json(text, tenants.arbiter.config(), tenants.now, grant);
+        }
+    }
+    return text;
+}
+
 void check_random_phase(Tenants& tenants, Dice& dice) {
     tenants.replayed = Arbiter::load(tenants.arbiter.save()).value();
     for (int change = 0; change < 8; ++change) {
@@ -218,20 +236,15 @@ void check_random_phase(Tenants& tenants, Dice& dice) {
         for (const Ask& part : tenants.asks[i]) REQUIRE(tenants.room_for(part) >= 0);
     }
     tenants.run(8);
+    INFO(state_of(tenants));
     const auto settled = tenants.asks;
     tenants.run(1);
     CHECK((tenants.asks == settled));
-    // Last replicas above a share can leave too few GPUs for a replica that is next in line.
-    std::int64_t promised = 0;
-    for (std::int64_t i = 0; i < std::ssize(tenants.asks); ++i) {
-        for (const Grant& grant : tenants.arbiter.parts(i))
-            promised += grant.standing == Standing::waiting ? 3 : 0;
-    }
     for (const auto& own : tenants.asks) {
         for (const Ask& part : own) {
             REQUIRE(tenants.room_for(part) >= 0);
             if (held_by(part) < wanted_of(part))
-                CHECK(tenants.room_for(part) - promised < part.role.decode->each.count());
+                CHECK(tenants.room_for(part) < part.role.decode->each.count());
         }
     }
 }
