@@ -171,7 +171,7 @@ TEST_CASE("entry: each problem names its field") {
              {{{"time_zone", "/usr/share/zoneinfo/UTC"}}, "time_zone: is not in"},
              {{{"cron", none}}, ": needs either cron or begin"},
              {{{"duration_s", none}}, ": needs duration_s"},
-             {{{"duration_s", "8h"}}, "duration_s: "},
+             {{{"duration_s", "long"}}, "duration_s: "},
              {{{"end", "2030-03-01T00:00"}}, "end: is not allowed with cron"},
              {{{"cron", none}, {"begin", "tomorrow"}}, "begin: must be a date"},
              {{{"cron", none},
