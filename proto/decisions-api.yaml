@@ -1054,6 +1054,8 @@ components:
                 rises: {type: number, description: "0, except in those records: after rises that the forecast missed."}
                 losses: {type: number, description: "0, except in those records: after replicas were lost."}
                 error: {type: number, description: "The whole margin."}
+            long_prompt_share: {type: number, description: The estimated share of prompts that miss the TTFT target even on an idle engine.}
+            long_prompt_tokens: {type: number, description: The uncached tokens from which a prompt does.}
             forecast_error: {type: number, minimum: 0, description: The mean relative distance of the load from the forecast of one startup time earlier.}
             burst_floor: {type: number, description: "The tuned minimum, which the forecast does not go below."}
             horizon_s: {type: number, minimum: 0}

@@ -74,7 +74,7 @@ void add_limits(Role role, const RoleWhy& why, TimePoint now, KeyedEvents& found
         found.back().second.reason = "TargetsMissed";
     }
     for (const BaselineResult& baseline : why.stages->baselines)
-        add(to_string(baseline.symptom), wire::baseline_finding(baseline, now));
+        add(to_string(baseline.symptom), wire::baseline_finding(baseline, now, why.stages->demand));
 }
 
 // Why the role, and then the pool, has its new count.

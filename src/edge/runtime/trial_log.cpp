@@ -56,7 +56,7 @@ void TrialLog::update_trial(const Stages& stages, TimePoint now, std::vector<New
 void TrialLog::update_baselines(const Stages& stages, TimePoint now, std::vector<NewsLine>& lines) {
     for (const BaselineResult& baseline : stages.baselines) {
         if (logged_baselines_.insert_or_assign(baseline.symptom, now).second)
-            lines.push_back({true, wire::baseline_finding(baseline, now)});
+            lines.push_back({true, wire::baseline_finding(baseline, now, stages.demand)});
     }
     for (auto entry = logged_baselines_.begin(); entry != logged_baselines_.end();) {
         auto& [symptom, last_seen] = *entry;

@@ -71,6 +71,8 @@ void json_fields(FieldWriter& field, const DemandResult& d) {
     field("margin_parts", d.margin_parts, FieldRule::if_set);
     field("forecast_error", d.forecast_error, FieldRule::if_set);
     field("burst_floor", d.burst_floor, FieldRule::if_set);
+    field("long_prompt_share", d.long_prompt_share, FieldRule::if_set);
+    field("long_prompt_tokens", d.long_prompt_tokens, FieldRule::if_set);
     field("horizon_s", d.horizon);
     field("traffic_disagrees", d.traffic_disagrees);
     field("waiting", d.waiting, FieldRule::if_set);
@@ -169,6 +171,8 @@ void json_fields(FieldReader& field, DemandResult& d) {
     field("margin", d.margin);
     field("margin_parts", d.margin_parts);
     field("forecast_error", d.forecast_error);
+    field("long_prompt_share", d.long_prompt_share);
+    field("long_prompt_tokens", d.long_prompt_tokens);
     field("burst_floor", d.burst_floor);
 }
 

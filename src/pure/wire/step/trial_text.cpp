@@ -71,10 +71,23 @@ std::string learned_limit_clause(double share) {
     return "a replica serves only " + percent(share) + " of its modelled capacity";
 }
 
-std::string baseline_finding(const BaselineResult& baseline, std::optional<TimePoint> now) {
+std::optional<std::string> long_prompts_finding(const DemandResult& demand) {
+    if (!demand.long_prompt_share || !demand.long_prompt_tokens) return std::nullopt;
+    return "Long prompts miss the TTFT target even on an idle replica: about " +
+           brief(100.0 * *demand.long_prompt_share, 1.0) + "% of the prompts have more than " +
+           brief(*demand.long_prompt_tokens) +
+           " uncached tokens. Raise ttft, lower ttft_percentile, or serve them from another deployment.";
+}
+
+std::string baseline_finding(const BaselineResult& baseline, std::optional<TimePoint> now,
+                             const DemandResult& demand) {
+    constexpr double late_per_long_prompt = 5.0;  // it also delays the requests that arrive behind it
+    const bool by_prompts = baseline.symptom == Symptom::late_requests &&
+                            demand.long_prompt_share >= baseline.level / late_per_long_prompt;
+    const std::string limit = by_prompts ? "the time that long prompts take" : likely_limit(baseline.symptom);
     return "Scaling does not help (growth_ineffective): " + symptom_clause(baseline.symptom, baseline.level) +
-           ", and more replicas did not cure this. The likely limit is " + likely_limit(baseline.symptom) +
-           "." + next_trial_sentence(baseline.retry_at, now);
+           ", and more replicas did not cure this. The likely limit is " + limit + "." +
+           next_trial_sentence(baseline.retry_at, now);
 }
 
 std::string baselines_conclusion(std::span<const BaselineResult> baselines, std::optional<TimePoint> now) {

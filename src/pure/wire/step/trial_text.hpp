@@ -21,7 +21,9 @@ namespace dynaplan::wire {
 // "a replica serves only 60% of its modelled capacity"
 [[nodiscard]] std::string learned_limit_clause(double share);
 // Says that scaling does not help, and names the likely limit. With `now`, it has the time of the next trial.
-[[nodiscard]] std::string baseline_finding(const BaselineResult&, std::optional<TimePoint> now);
+[[nodiscard]] std::string baseline_finding(const BaselineResult&, std::optional<TimePoint> now,
+                                           const DemandResult& = {});
+[[nodiscard]] std::optional<std::string> long_prompts_finding(const DemandResult&);
 // The short form for all baselines of a role, with a leading space. Empty if there is none.
 [[nodiscard]] std::string baselines_conclusion(std::span<const BaselineResult>, std::optional<TimePoint> now);
 

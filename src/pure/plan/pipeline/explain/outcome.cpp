@@ -120,6 +120,26 @@ void write_measurements(const Meter& meter, double tokens_per_pass, Stages& s) {
     meter.find_wrong_limits(s.capacity);
 }
 
+// Names the prompts that miss the TTFT target on an idle engine, if they alone spend the error budget.
+void write_long_prompts(const Meter& meter, const PlannerConfig& config, Stages& s) {
+    constexpr double fewest_prompts = 3.0;
+    const Cost& cost = meter.cost();
+    if (!cost.known || cost.per_token <= 0.0 || cost.ttft_unreachable() ||
+        s.demand.basis == DemandBasis::idle)
+        return;
+    const double tokens = cost.prompt_tokens + (cost.configured.ttft - cost.best.ttft) / cost.per_token;
+    const double count = meter.prompt_tokens().count_above(tokens);
+    if (count < fewest_prompts) return;
+    const double share = count / meter.prompt_tokens().count_above(0.0);
+    const double allowed = allowed_misses(config.ttft_percentile, config);
+    // The lengths are estimates, so measured outcomes overrule them.
+    const bool met =
+        s.capacity.attainment_source == AttainmentSource::measured && s.capacity.attainment >= 1.0 - allowed;
+    if (share <= allowed || met) return;
+    s.demand.long_prompt_share = share;
+    s.demand.long_prompt_tokens = tokens;
+}
+
 void write_estimates(const RoleStages& c, const Cost& cost, double tokens_per_pass,
                      const PlannerConfig& config, RoleWhy& why, TickResult& out) {
     const FleetSummary& fleet = c.facts.tick.fleet;
@@ -147,6 +167,7 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     RoleWhy& why = out.why.role[role].emplace();
     why.stages = stages_of(c, meter.cost(), evidence, out.measured);
     write_measurements(meter, tokens_per_pass, *why.stages);
+    write_long_prompts(meter, config, *why.stages);
     if (c.limited.result.reason == c.stabilized.result.reason && tick.counted_replicas > config.minimum(role))
         why.stages->scale_down_at = c.stabilized.scale_down_at;
     if (auto& breach = why.stages->breach = tick.fleet.cause; breach && breach->kind == BreachKind::itl)

@@ -111,6 +111,7 @@ bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotal
     }
     e.working = true;
     add_work(e, facts, seconds, seen.typical);
+    prompts_.observe(facts, e.prompts);
     if (e.pool && seen.typical > 0.0 && facts.seconds > 0.0 && !seen.outlier) {
         pools_.all()[*e.pool].seconds += facts.weight * seconds;
         pools_.all()[*e.pool].predicted += facts.weight * seen.typical;
@@ -193,6 +194,7 @@ Work Meter::close(Seconds elapsed) {
                                : worked_s_;
         mix_.scale(retained(work.elapsed, 2.0 * policy_.averages_window.count(), age));
         mix_.add(work);
+        prompts_.age(work.elapsed);
         batch_ += (work.decodes / work.passes - batch_) *
                   std::min(1.0, ratio(work.elapsed, std::min(worked_s_, swing_window_s)));
         largest_batch_.add(batch_, work.elapsed);

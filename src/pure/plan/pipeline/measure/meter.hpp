@@ -10,6 +10,7 @@
 #include "plan/pipeline/measure/in_flight.hpp"
 #include "plan/pipeline/measure/largest_batch.hpp"
 #include "plan/pipeline/measure/pool_speeds.hpp"
+#include "plan/pipeline/measure/prompt_lengths.hpp"
 #include "plan/pipeline/measure/rules.hpp"
 #include "plan/pipeline/measure/slot_limit.hpp"
 
@@ -90,6 +91,7 @@ public:
     // The time of a mean prompt on an idle engine.
     [[nodiscard]] double idle_ttft_s() const { return cost_.overhead * cost_.prompt_s; }
     [[nodiscard]] const Cost& cost() const { return cost_; }
+    [[nodiscard]] const RecentValues& prompt_tokens() const { return prompts_.tokens(); }
     [[nodiscard]] std::optional<double> accept_length() const { return dialect_.accept_length(); }
     // The requests of clients for each one that the engines count; less than 1 with several samples of each.
     [[nodiscard]] double client_share() const {
@@ -111,7 +113,7 @@ public:
           targets_, hit_rate_, tokens_per_pass_);
         Dropped<double> gone;
         a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
-                largest_batch_.size, pools_, largest_batch_.in_period, largest_batch_.period_age_s);
+                largest_batch_.size, pools_, largest_batch_.in_period, largest_batch_.period_age_s, prompts_);
         if constexpr (Archive::reading) {
             for (std::uint32_t i = 0; i < engines_.size(); ++i) copy_slowdown(EngineIndex{i});
         }
@@ -155,12 +157,14 @@ private:
         double paused_s = 0.0;     // in passes with prefill only, since the last decode pass
         double pass_tokens = 0.0;  // its token limit is at least this
         double joining = 0.0;      // seconds of those that their own requests did not wait
+        OpenPrompts prompts;
         template <class Archive>
         void archive(Archive& a) {
             a(pass_now, before, pass_recent, decode_time, decodes, Dropped<std::array<double, 2>>{}, at_limit,
               slowdown, alone_since, breach, hot);
             a.added(last_s, last_at, prompt_s, paused_s, joining, batch, card, working, pace, share, arrivals,
-                    skewed, tokens.ahead, requests.ahead, running.ahead, busy_s, held_s, sticky, pass_tokens);
+                    skewed, tokens.ahead, requests.ahead, running.ahead, busy_s, held_s, sticky, pass_tokens,
+                    prompts);
         }
     };
     struct Latency {
@@ -216,6 +220,7 @@ private:
     double hit_rate_ = 0.0;
     double tokens_per_pass_ = 1.0;
     Repricing repriced_;
+    PromptLengths prompts_;
 };
 
 }  // namespace dynaplan::plan::pipeline
