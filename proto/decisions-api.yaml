@@ -679,6 +679,33 @@ components:
         until: {type: string}
         prefill: {type: integer, description: The pinned count.}
         decode: {type: integer}
+    LatencySummary:
+      type: object
+      description: The percentiles cover about 10 minutes. null is unknown.
+      properties:
+        target_ms: {type: number, nullable: true, description: null with measure_only.}
+        unreachable: {type: boolean, description: Even an idle replica misses the target.}
+        idle_ms: {type: number, nullable: true, description: Estimated for a mean request on an idle replica.}
+        p50_ms: {type: number, nullable: true}
+        p90_ms: {type: number, nullable: true}
+        p99_ms: {type: number, nullable: true}
+    Targets:
+      type: object
+      required: [options, note]
+      properties:
+        ttft: {$ref: '#/components/schemas/LatencySummary'}
+        itl: {$ref: '#/components/schemas/LatencySummary'}
+        note: {type: string}
+        options:
+          type: array
+          description: Possible targets, the strictest first, with the replicas of each role that they need.
+          items:
+            type: object
+            properties:
+              ttft_ms: {type: number}
+              itl_ms: {type: number}
+              replicas: {type: object, additionalProperties: {type: integer}}
+              peak_replicas: {type: object, additionalProperties: {type: integer}}
     Status:
       type: object
       required: [now, deployments]
@@ -718,6 +745,7 @@ components:
               slo_attainment: {type: number, description: In percent.}
               attainment_source: {type: string, enum: [measured, estimated, unknown]}
               activity: {type: string}
+              targets: {$ref: '#/components/schemas/Targets'}
               warnings: {type: array, items: {type: string}}
               gpu_history: {type: array, description: "The last changes as [Unix time, GPUs].", items: {type: array, items: {type: number}}}
               gpu_history_cut: {type: boolean, description: Earlier changes may have been dropped.}
@@ -1395,6 +1423,7 @@ components:
         now: {type: number, description: "Seconds since the Unix epoch, as all times here."}
         tick_at: {type: number, nullable: true, description: When the last tick ran.}
         tick_every_s: {type: number}
+        targets: {$ref: '#/components/schemas/Targets'}
         mode: {type: string, enum: [disagg, prefill, decode, agg]}
         advisory: {type: boolean}
         measure_only: {type: boolean}

@@ -27,6 +27,8 @@ test('make_recording', loops_test, args: '--source-file=*/recording_test.cpp', s
 test('shared budget', loops_test, args: '--source-file=*/shared_budget_test.cpp', suite: 'sim', timeout: 120)
 test('shared budget, many runs', loops_test, args: '--source-file=*/shared_budget_test.cpp', env: {'BUDGET_RUNS': '10000'},
   suite: ['sim', 'long', 'long-models'], timeout: 900)
+targets_test = executable('targets_test', 'targets_test.cpp', include_directories: include_directories('..'), dependencies: [trial_dep, wire_dep, test_dep])
+test('targets', targets_test, suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 900)
 liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp',
   cpp_args: '-DDYNAPLAN_SOURCE_ROOT="' + meson.project_source_root() + '"',
   dependencies: [liveness_dep, test_dep])

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cmath>
 
+#include "runtime/api/targets_json.hpp"
 #include "runtime/findings.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/step/attainment.hpp"
+#include "wire/step/trial_text.hpp"
 
 namespace dynaplan::app {
 
@@ -80,6 +82,18 @@ void write_rates(wire::JsonWriter& w, const runtime::Service& service,
     w.member("attainment_source", to_string(attainment ? attainment->source : AttainmentSource::unknown));
 }
 
+// The misses that only other targets can end.
+void write_target_warnings(wire::JsonWriter& w, const runtime::Service& service) {
+    const auto& report = service.diagnostics();
+    if (!report) return;
+    for (const Role role : all_roles) {
+        if (const auto warning = runtime::unreachable_target(service, role)) w.value(*warning);
+        const std::optional<RoleWhy>& why = report->why.role[role];
+        if (!why || !why->stages) continue;
+        if (const auto warning = wire::long_prompts_finding(why->stages->demand)) w.value(*warning);
+    }
+}
+
 }  // namespace
 
 void write_pause(wire::JsonWriter& w, ServedDeployment& deployment) {
@@ -105,7 +119,9 @@ void write_status(wire::JsonWriter& w, ServedDeployment& deployment, bool with_h
     write_rates(w, service, deployment.meter().rates());
     w.member("activity", activity_of(deployment)).key("warnings").begin_array();
     for (const std::string& warning : runtime::warnings_of(service, deployment.around())) w.value(warning);
+    write_target_warnings(w, service);
     w.end_array();
+    runtime::write_target_survey(w, service);
     if (!with_history) return;
     w.member("gpu_history_cut", deployment.meter().gpu_changes().size() == UsageMeter::most_gpu_changes);
     w.key("gpu_history").begin_array();

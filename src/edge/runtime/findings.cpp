@@ -15,10 +15,15 @@ std::optional<std::string> unreachable_target(const Service& service, Role phase
     const std::optional<Millis>& best = ttft ? report->best_reachable_ttft : report->best_reachable_itl;
     const Millis target = ttft ? service.planner().config().ttft : service.planner().config().itl;
     if (!best) return std::nullopt;
+    constexpr double implausible_factor = 20.0;  // nobody expects engines to be this much faster
+    const std::string hint =
+        implausible_factor * target < *best
+            ? fmt::format(" A bare number is milliseconds; for seconds, write {:g}s.", target.count())
+            : "";
     return fmt::format(
         "Even an idle replica misses the {} target of {:g} ms: it takes {:.1f} ms (sla_unreachable). "
-        "Raise {}, or use a faster engine.",
-        ttft ? "TTFT" : "ITL", target.count(), best->count(), ttft ? "ttft" : "itl");
+        "Raise {}, or use a faster engine.{}",
+        ttft ? "TTFT" : "ITL", target.count(), best->count(), ttft ? "ttft" : "itl", hint);
 }
 
 std::vector<std::string> findings_of(const Service& service, Role role) {

@@ -27,7 +27,8 @@ plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity
   'pipeline/decide/mix_search.cpp', 'pipeline/decide/pool_limits.cpp', 'pipeline/decide/pool_record.cpp',
   'pipeline/decide/allocation.cpp', 'pipeline/decide/safety.cpp', 'pipeline/decide/stabilize.cpp', 'pipeline/decide/tune.cpp')
 plan_sources += files('pipeline/claims/claim.cpp', 'pipeline/claims/load.cpp', 'pipeline/claims/schedule.cpp')
-plan_sources += files('pipeline/explain/outcome.cpp', 'pipeline/explain/pool_outcome.cpp')
+plan_sources += files('pipeline/explain/outcome.cpp', 'pipeline/explain/pool_outcome.cpp', 'pipeline/explain/target_options.cpp',
+  'pipeline/pipeline_survey.cpp')
 
 plan_units = custom_target(command: unify, output: units.format('plan').split(),
   input: plan_sources)

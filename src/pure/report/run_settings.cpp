@@ -40,8 +40,11 @@ void set_one(RunSettings& s, std::string_view name, const FieldValue& v) {
     if (name == "scrape.targets") s.scraped = s.scraped || v == FieldValue{true};
     if (name == "advisory") s.advisory = v == FieldValue{true};
     if (name == "enable_load_scaling") s.load_scaling = v == FieldValue{true};
-    if (name == "ttft") s.ttft = millis();
-    if (name == "itl") s.itl = millis();
+    if (name == "ttft") s.configured_ttft = millis();
+    if (name == "itl") s.configured_itl = millis();
+    if (name == "measure_only") s.measure_only = v == FieldValue{true};
+    if (name == "ttft" || name == "measure_only") s.ttft = s.measure_only ? std::nullopt : s.configured_ttft;
+    if (name == "itl" || name == "measure_only") s.itl = s.measure_only ? std::nullopt : s.configured_itl;
     if (name == "slo_attainment") s.slo_attainment = number;
     if (name == "max_gpu_budget") s.budget = gpus();
     if (name == "forecast_quantile") s.forecast_quantile = number;

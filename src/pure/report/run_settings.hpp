@@ -26,8 +26,11 @@ struct RunSettings {
     bool scraped = false;  // the engines are no Dynamo workers, and have no namespace
     bool advisory = false;
     bool load_scaling = true;
-    std::optional<Millis> ttft;  // targets
+    bool measure_only = false;
+    std::optional<Millis> ttft;  // targets; empty under measure_only
     std::optional<Millis> itl;
+    std::optional<Millis> configured_ttft;
+    std::optional<Millis> configured_itl;
     std::optional<double> slo_attainment;  // percent
     std::optional<Gpus> budget;            // empty: unlimited, or not known
     std::optional<double> forecast_quantile;

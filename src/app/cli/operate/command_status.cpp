@@ -20,6 +20,7 @@ struct StatusOptions {
     ModelOptions target;
     bool json = false;
     bool watch = false;
+    bool targets = false;
 };
 
 bool gives_advice(const nlohmann::ordered_json& row) {
@@ -95,13 +96,55 @@ std::string status_text(const nlohmann::ordered_json& status) {
            notes;
 }
 
+// In the form that a setting takes.
+std::string milliseconds_text(const nlohmann::ordered_json& object, const char* key) {
+    const auto value = number_at(object, key);
+    return value ? wire::brief(*value) + "ms" : "-";
+}
+
+std::string role_counts_text(const nlohmann::ordered_json& counts) {
+    std::string text;
+    for (const auto& count : counts) text += (text.empty() ? "" : " + ") + count.dump();
+    return text;
+}
+
+// Unless `always`, this is empty for a model whose targets are chosen and can be met.
+std::string targets_text(const nlohmann::ordered_json& row, bool always) {
+    if (!row.contains("targets")) return "";
+    const auto& targets = row.at("targets");
+    bool wanted = always || row.value("measure_only", false);
+    std::vector<TextRow> latencies{{"LATENCY", "IDLE", "P50", "P90", "P99", "TARGET"}};
+    for (const auto& [name, label] : {std::pair{"ttft", "TTFT"}, {"itl", "ITL"}}) {
+        if (!targets.contains(name)) continue;
+        wanted = wanted || targets.at(name).value("unreachable", false);
+        latencies.push_back({label});
+        for (const char* key : {"idle_ms", "p50_ms", "p90_ms", "p99_ms", "target_ms"})
+            latencies.back().push_back(milliseconds_text(targets.at(name), key));
+    }
+    if (!wanted) return "";
+    std::vector<TextRow> options{{"TTFT", "ITL", "REPLICAS NOW", "AT PEAK"}};
+    for (const auto& option : targets.at("options")) {
+        options.push_back({milliseconds_text(option, "ttft_ms"), milliseconds_text(option, "itl_ms"),
+                           role_counts_text(option.at("replicas")),
+                           role_counts_text(option.at("peak_replicas"))});
+    }
+    return "\nTargets for " + terminal_text(row.value("name", "")) + ":\n" + table_text(latencies) +
+           (options.size() > 1 ? '\n' + table_text(options) : "") + terminal_text(targets.value("note", "")) +
+           '\n';
+}
+
 int print_status(const StatusOptions& options) {
     const PlannerAnswer status = call_planner(options.target, "GET", "/v1/status");
     const bool repaints = options.watch && !options.json && ::isatty(STDOUT_FILENO) == 1;
     if (repaints) print_output("\x1b[H\x1b[2J");
     if (!status) return tell_failure("status", status.error().message, status.error().exit_code);
-    print_output(options.json ? status->dump() + '\n'
-                              : status_text(*status) + (options.watch && !repaints ? "\n" : ""));
+    if (options.json) {
+        print_output(status->dump() + '\n');
+        return exit_code::done;
+    }
+    std::string text = status_text(*status);
+    for (const auto& row : status->at("deployments")) text += targets_text(row, options.targets);
+    print_output(text + (options.watch && !repaints ? "\n" : ""));
     return exit_code::done;
 }
 
@@ -125,6 +168,8 @@ void add_status_command(CLI::App& app, int& exit_code) {
     options->target.add_to(*command);
     command->add_flag("--json", options->json, "Print the answer of /v1/status as one line");
     command->add_flag("--watch", options->watch, "Print it again every 2 s");
+    command->add_flag("--targets", options->targets,
+                      "Show latency percentiles, and the replicas that other targets need");
     command->footer(
         "READY is ready/desired replicas, and LOAD the replicas that the work fills, as prefill + decode.\n"
         "A ~ marks an estimated attainment.\n"

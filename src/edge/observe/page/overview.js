@@ -95,7 +95,8 @@ function modelCells(row) {
   return [element('a', row.name, {href: `deployments/${encodeURIComponent(row.name)}/`}),
           roles.map(({ready, desired}) => `${ready} / ${desired}`).join(' + '), `${orDash(row.gpus)} / ${orDash(row.gpu_limit)}`,
           orDash(row.requests_per_second), roles.map(({load}) => orDash(load)).join(' + '),
-          [levelled(estimated + orDash(row.attainment, percentText), met), ` of ${row.slo_attainment}%`], orDash(row.cost_per_hour, amount),
+          [levelled(estimated + orDash(row.attainment, percentText), met), row.measure_only ? '' : ` of ${row.slo_attainment}%`],
+          orDash(row.cost_per_hour, amount),
           levelled(row.activity, row.paused ? 'warn' : 'none')];
 }
 

@@ -29,7 +29,8 @@ const problemsOf = (state) => [...outcomeNotes(state), ...warningsOf(state).map(
 function statusNotes(state, now) {
   const notes = problemsOf(state);
   if (!state.leader) notes.push(['This planner is a standby. Only the leader makes decisions.', 'none']);
-  if (state.advisory) notes.push(['Dry run (advisory mode): decisions are shown but not applied.', 'none']);
+  if (state.measure_only) notes.push(['This model is only measured. To scale it, choose latency targets.', 'none']);
+  else if (state.advisory) notes.push(['Dry run (advisory mode): decisions are shown but not applied.', 'none']);
   const {decision} = state;
   if (decision?.state === 'published') {
     const counts = ROLES.filter((role) => decision[role] !== null).map((role) => state.mode === 'agg' ? counted(decision[role], 'replica') : `${role} ${decision[role]}`);
@@ -55,6 +56,7 @@ function latencyTile(state, name) {
   const [measured, estimate, target] = [state.measured?.[`${name}_ms`] ?? null, state[`estimated_${name}_ms`], state[`target_${name}_ms`]];
   const [title, limit] = [`${name.toUpperCase()} (${measured === null ? 'estimated' : 'measured'})`, `target of ${number(target)} ms`];
   const value = measured ?? estimate;
+  if (state.measure_only) return tile(title, value === null ? 'No data' : millisecondsText(value), 'no target is set');
   if (value === null) return tile(title, 'No data', limit);
   const within = value <= target;
   const text = `${number(value)} ms`;
@@ -66,7 +68,7 @@ function latencyTile(state, name) {
 // The classic policy states no attainment. The estimate is that of the role which misses most.
 function attainmentTiles(state) {
   const roles = Object.values(state.attainment);
-  if (!roles.length) return [];
+  if (!roles.length || state.measure_only) return [];
   const target = `target ${state.slo_attainment}%`;
   const estimates = roles.flatMap(({estimated}) => estimated ?? []);
   const estimate = estimates.length && !attainmentUnknown(state) ? Math.min(...estimates) : null;
@@ -165,10 +167,11 @@ function scalingStatus(state, run, now) {
 function writeStatus(state, run, now) {
   fill('alerts', statusNotes(state, now));
   fill('figures', statusTiles(state));
+  writeTargets(state);
   fill('blocking', scalingStatus(state, run, now));
   const explained = Object.entries(state.roles).filter(([, {conclusion}]) => conclusion);
   fill('explanation', explained.map(([role, {conclusion, lines}]) =>
     element('p', [element('strong', rolePrefix(state, role) + conclusion), ...lines.map((line) => element('div', line))])));
   document.getElementById('details').hidden = !explained.length;
-  document.getElementById('overview').hidden = false;
+  document.getElementById('overview').hidden = Boolean(state.measure_only);
 }

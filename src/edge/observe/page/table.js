@@ -37,7 +37,7 @@ function keyFigures(run) {
                                          `share of requests; target ${run.data.run.slo_attainment}%`]] : []),
     ...(totals.attainment_unknown_s > 0 ? [['SLO attainment', 'Unknown', `for ${duration(totals.attainment_unknown_s)}: engines capped by a router`, 'warn']] : []),
     ['Time within targets (estimated)', totals.estimated_s > 0 ? share(totals.within_s, totals.estimated_s) : 'No data',
-     `${targets.filter(Boolean).join(', ')}; covers ${share(totals.estimated_s, Math.max(seconds, 1e-3))} of the run`],
+     ttft === null && itl === null ? 'no targets are set' : `${targets.filter(Boolean).join(', ')}; covers ${share(totals.estimated_s, Math.max(seconds, 1e-3))} of the run`],
     ['Decisions', grouped.format(totals.published), `published, of ${grouped.format(totals.proposed)} proposed`],
     ['Holds', grouped.format(sumOf(holds.flatMap((row) => row.spans), (span) => span.joined ?? 1)),
      holds.length ? `${duration(sumOf(holds, (row) => row.total_s))} in total` : 'excluding warm-up'],

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/api/outcomes_json.hpp"
+#include "runtime/api/targets_json.hpp"
 #include "runtime/decision_json.hpp"
 #include "runtime/findings.hpp"
 #include "wire/base/json_units.hpp"
@@ -156,6 +157,7 @@ std::string summary_json(const Service& service, const Surroundings& around) {
     w.member("mode", to_string(config.mode)).member("advisory", config.advisory);
     w.member("measure_only", config.measure_only);
     write_targets(w, service);
+    write_target_survey(w, service);
     write_texts(w, "warnings", warnings_of(service, around));
     w.member("leader", service.leading()).key("missing").begin_array();
     for (const Missing m : service.missing()) w.value(to_string(m));

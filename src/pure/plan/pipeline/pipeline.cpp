@@ -74,6 +74,7 @@ void Pipeline::explain(const TickStages& stages, const ScheduledTick& scheduled,
 // What the decision and its outcomes teach takes effect at the next tick.
 void Pipeline::learn(const TickStages& stages, const ScheduledTick& scheduled,
                      const std::optional<MeasuredOutcomes>& measured) {
+    update_survey(stages.facts);
     feed_back(stages);
     estimate_elsewhere(stages.facts, measured);
     for (const Role role : roles_) {

@@ -11,6 +11,7 @@
 #include "plan/pipeline/decide/capacity.hpp"
 #include "plan/pipeline/decide/tune.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
+#include "plan/pipeline/explain/target_options.hpp"
 #include "plan/scaling_policy.hpp"
 #include "plan/sizing/latency_audit.hpp"
 
@@ -48,9 +49,7 @@ public:
         state(role).meter.assign_pool(engine, pool);
     }
     void observe_traffic(const Reading<Traffic>&, Seconds window) override;
-    void observe_latency(const LatencyObserved& e, TimePoint now) override {
-        evidence_.take(e, now, config_);
-    }
+    void observe_latency(const LatencyObserved&, TimePoint now) override;
     bool observe_unserved(const UnservedObserved&, TimePoint now) override;
     void resume() override;
     [[nodiscard]] bool in_breach(Role role, const EngineObservation& report, TimePoint) const override {
@@ -65,6 +64,7 @@ public:
     [[nodiscard]] std::vector<ForwardPass> samples(Role) const override;
     [[nodiscard]] std::optional<Seconds> predict(Role, std::optional<EngineIndex>,
                                                  const ScheduledRequests&) const override;
+    void survey_targets(TargetSurvey&) const override;
     void save(PolicySection, StateWriter&) override;
     void load(PolicySection, StateReader&) override;
     template <class Archive>
@@ -152,6 +152,7 @@ private:
     void learn(const TickStages&, const ScheduledTick&, const std::optional<MeasuredOutcomes>&);
     void feed_back(const TickStages&);
     void estimate_elsewhere(const PerRole<Facts>&, const std::optional<MeasuredOutcomes>&);
+    void update_survey(const PerRole<Facts>&);
     void follow_pools(const RoleStages&);
 
     void scale_load(Role, double factor, bool by_batch_limit = false);
@@ -178,6 +179,13 @@ private:
     std::optional<TimePoint> stalled_since_;  // requests go unserved, and ready engines get none
     double calm_s_ = 0.0;                     // without a breach
     double unseen_ttft_s_ = 0.0;              // measured TTFT less the estimate from FPMs
+    struct Surveyed {
+        std::optional<TimePoint> at;
+        RecentValues ttft_ms;
+        RecentValues itl_ms;
+        PerRole<std::optional<SurveyedDemand>> demand;
+    };
+    Surveyed surveyed_;
 };
 
 template <class Archive>

@@ -350,6 +350,13 @@ double Meter::set_targets(const Targets& targets, double allowed_misses, double 
 
 void Meter::set_card(const Capabilities& card) { card_ = limits_of(card, {}); }
 
+Cost Meter::cost_under(const Targets& targets) const {
+    Cost cost = cost_;
+    cost.update(model_.typical(), mix_.passes > 0.0 ? mix_ : open_,
+                {targets.ttft / cost.overhead, targets.pass / cost.overhead}, hit_rate_);
+    return cost;
+}
+
 Cost Meter::predicted_cost(double isl, double osl) const {
     Cost cost;
     cost.kind = cost_.kind;

@@ -101,6 +101,8 @@ public:
     [[nodiscard]] double largest_batch() const { return largest_batch_.size; }
     // Writes the limits of a card that scraped engines contradict.
     void find_wrong_limits(CapacityResult&) const;
+    // The cost of the recent requests under other targets.
+    [[nodiscard]] Cost cost_under(const Targets&) const;
     // The cost of requests of these lengths by the model alone.
     [[nodiscard]] Cost predicted_cost(double isl, double osl) const;
     [[nodiscard]] model::FleetPassModel& model() { return model_; }

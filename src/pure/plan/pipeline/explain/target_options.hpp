@@ -1,0 +1,33 @@
+// Proposes latency targets from the idle latency, and sizes the roles for each as a tick would.
+#pragma once
+
+#include <span>
+
+#include "core/target_survey.hpp"
+#include "plan/pipeline/decide/facts.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+// The demand of the last tick. It is in requests per second, because a load depends on the targets.
+struct SurveyedDemand {
+    double forecast_rps = 0.0;
+    double peak_rps = 0.0;
+    double swing = 0.0;  // over that of random arrivals
+    double usable_share = 1.0;
+    double ranks = 1.0;
+};
+[[nodiscard]] std::optional<SurveyedDemand> surveyed_demand(const Facts&, const Cost&, double highest_load);
+
+struct SurveyedRole {
+    Role role{};
+    const Meter* meter = nullptr;
+    SurveyedDemand demand;
+};
+
+// Sets the idle latencies and the options. A decode pass may take `pass_per_itl` times the ITL target.
+void add_target_options(std::span<const SurveyedRole>, double pass_per_itl, const PlannerConfig&,
+                        TargetSurvey&);
+
+[[nodiscard]] LatencySummary percentiles_of(const RecentValues& milliseconds);
+
+}  // namespace dynaplan::plan::pipeline
