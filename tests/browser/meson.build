@@ -11,3 +11,5 @@ test('overview in a browser', find_program('python3'), suite: 'integration', tim
   args: [files('overview_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
 test('history in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
   args: [files('history_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
+test('targets in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
+  args: [files('targets_test.py'), dynaplan, meson.project_build_root() / 'pictures'])

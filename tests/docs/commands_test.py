@@ -30,7 +30,7 @@ def kind_of(command):
     if "--help" in command:
         return "offline"
     kinds = {"serve": "server", "record": "server", "decisions": "client", "control": "client", "usage": "client",
-             "publish": "other"}
+             "status": "client", "publish": "other"}
     return kinds.get(command.split()[1], "offline")
 
 

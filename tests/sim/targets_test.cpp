@@ -1,8 +1,8 @@
 // What the planner says about latency targets, against what a simulated fleet then does.
 #include <doctest/doctest.h>
 
-#include "core/target_survey.hpp"
 #include "default_preset.hpp"
+#include "plan/pipeline/explain/target_survey.hpp"
 #include "wire/step/explanation.hpp"
 #include "wire/step/trial_text.hpp"
 
@@ -43,8 +43,9 @@ Watched watch(const Setup& setup) {
         std::int64_t replicas = 0;
         for (const Role role : roles_in(setup.fleet.mode)) replicas += fleet.target(role).count();
         result.most = std::max(result.most, replicas);
-        if (2 * i > samples) result.mean += 2.0 * static_cast<double>(replicas) / samples;
+        if (2 * i > samples) result.mean += static_cast<double>(replicas);
     }
+    result.mean /= samples / 2.0;
     CHECK(loop.violations().empty());
     watched.planner.policy().survey_targets(result.survey);
     result.report = watched.report;
@@ -95,7 +96,7 @@ void check_options(const Setup& setup) {
         const auto stated = static_cast<double>((option.now.prefill + option.now.decode).count());
         MESSAGE(option.ttft.count(), " ms, ", option.itl.count(), " ms: the table states ", stated,
                 " replicas; the loop ran ", loop.mean, " and attained ", loop.scores.attainment);
-        CHECK(std::abs(loop.mean - stated) <= std::max(1.0, 0.25 * loop.mean));
+        CHECK(std::abs(loop.mean - stated) <= 1.0);
         CHECK(loop.scores.attainment > 0.97);
     }
 }
@@ -121,7 +122,9 @@ TEST_CASE("targets: the percentiles and the idle latency are those of the fleet"
         check_near(seen.survey.ttft.idle, Millis{93.0});
         check_near(seen.survey.itl.idle, Millis{6.3});
         check_near(seen.survey.ttft.p50, seen.scores.ttft_median);
-        check_near(seen.survey.ttft.p99, seen.scores.ttft_p99);
+        // The frontend's buckets double in width, and a tail lies at the low end of its bucket.
+        const double tail = seen.survey.ttft.p99.value_or(Millis{}) / seen.scores.ttft_p99;
+        CHECK((tail > 0.9 && tail < 2.0));
         check_near(seen.survey.itl.p50, seen.scores.itl_median);
     }
 }

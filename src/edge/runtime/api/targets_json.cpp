@@ -1,7 +1,7 @@
 #include "runtime/api/targets_json.hpp"
 
 #include "core/algorithm_choice.hpp"
-#include "core/target_survey.hpp"
+#include "plan/pipeline/explain/target_survey.hpp"
 #include "wire/base/json_units.hpp"
 
 namespace dynaplan::runtime {

@@ -412,8 +412,7 @@ std::vector<std::string> stage_findings(const Stages& s, std::optional<TimePoint
     add(s.hot_engine, "is overloaded while most others are not.");
     add(s.slow_engine, "is much slower than the others.");
     if (const auto finding = long_prompts_finding(s.demand)) findings.push_back(*finding);
-    for (const BaselineResult& baseline : s.baselines)
-        findings.push_back(baseline_finding(baseline, now, s.demand));
+    for (const auto& baseline : s.baselines) findings.push_back(baseline_finding(baseline, now, s.demand));
     return findings;
 }
 

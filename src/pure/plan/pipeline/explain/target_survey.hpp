@@ -21,7 +21,7 @@ struct TargetOption {
     Millis ttft{0.0};
     Millis itl{0.0};
     PerRole<Replicas> now{};
-    PerRole<Replicas> at_peak{};  // of the load of the last days
+    PerRole<Replicas> at_peak{};  // of the 5-minute means of the last days
 };
 
 struct TargetSurvey {
