@@ -166,3 +166,34 @@ TEST_CASE("targets: long prompts are named only if they miss the target") {
         CHECK_FALSE(names_them(watch(overloaded)));
     }
 }
+
+TEST_CASE("targets: one below the idle latency is named, and buys no more than a near one that can be met") {
+    for (const Mode mode : {Mode::agg, Mode::disagg}) {
+        for (const bool scraped : {false, true}) {
+            // Short requests leave no scrape without a prompt. The idle TTFT is 12 ms, and the idle ITL 6 ms.
+            Setup setup = steady(mode, scraped, 100.0, 2);
+            setup.fleet.traffic.isl.mean = 200.0;
+            setup.fleet.traffic.osl.mean = 40.0;
+            setup.length = Seconds{300.0};
+            const Watched near = watch(with_targets(setup, Millis{60.0}, Millis{8.0}));
+            const Watched seen = watch(with_targets(setup, Millis{0.5}, Millis{0.05}));
+            MESSAGE(seen.most, " replicas; the near target takes ", near.most, " and attains ",
+                    near.scores.attainment);
+            CHECK(seen.most <= near.most);
+            CHECK(seen.report.best_reachable_ttft.has_value());
+            CHECK(seen.report.best_reachable_itl.has_value());
+        }
+    }
+}
+
+TEST_CASE("targets: half the idle ITL buys no more than an ITL just above it") {
+    Setup setup = steady(Mode::agg, true, 40.0, 2);
+    setup.fleet.traffic.isl.mean = 200.0;
+    setup.fleet.traffic.osl.mean = 40.0;
+    const Watched near = watch(with_targets(setup, Millis{500.0}, Millis{6.3}));
+    const Watched seen = watch(with_targets(setup, Millis{500.0}, Millis{3.0}));
+    MESSAGE("up to ", seen.most, " replicas, then ", seen.mean, "; the near target takes ", near.most,
+            ", then ", near.mean);
+    CHECK(seen.most <= near.most);
+    CHECK(seen.report.best_reachable_itl.has_value());
+}

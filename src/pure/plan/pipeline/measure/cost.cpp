@@ -36,6 +36,21 @@ double reachable(double target, double best, bool was_unreachable) {
     return unreachable ? best + std::max(target, best / 2.0) : target;
 }
 
+// A lower bound that needs no fit: the same work would not be done sooner in passes of one request each.
+double least_idle_pass(const Work& mix) {
+    constexpr double prompt_tokens_per_pass = 8.0;  // a GPU computes far more in the time of a decode pass
+    return ratio(mix.busy, mix.decodes + mix.requests + mix.tokens / prompt_tokens_per_pass);
+}
+
+// Passes with prompts show the fixed cost too, if their batches are small and it is most of their time.
+double evident_fixed_cost(const model::PassFit& fit, const Work& mix) {
+    constexpr double dominant_share = 0.6;  // of a pass; a fit that only guesses gives the fixed cost less
+    const bool evident = fit.fixed_measured() &&
+                         mix.decodes <= model::PassFit::bend_batches[0] * mix.passes &&
+                         fit.fixed() * mix.passes >= dominant_share * mix.busy;
+    return evident ? sure_fixed_share * fit.fixed() : 0.0;
+}
+
 double prompt_time(const model::PassFit& fit, double tokens, double context, double pass_tokens) {
     const double chunks = std::max(1.0, std::ceil(ratio(tokens, pass_tokens)));
     return chunks * fit({tokens / chunks, tokens / chunks * context});
@@ -132,14 +147,16 @@ Repricing Cost::repriced_from(const Cost& before, const Work& mix, double mean_b
 
 void Cost::update_decode(const model::PassModel& model, const Work& mix, double pass) {
     const model::PassFit& fit = averaged ? model.for_mean_decode() : model.for_decode();
+    // Pages show the time of a prompt's chunks before their tokens, and that passes for a fixed cost.
+    const bool chunked = prompt_tokens > unchunked_share * limits.pass_tokens;
+    const double least = std::max(least_idle_pass(mix), chunked ? 0.0 : evident_fixed_cost(fit, mix));
     // Engines that have only been seen full must not make the target look unreachable.
     double most = mix.busy / mix.passes;
-    if (!model.without_prefill().fixed_measured() && most > pass) most = pass * guessed_fixed_share;
+    if (!model.without_prefill().fixed_measured() && most > pass && least <= pass)
+        most = pass * guessed_fixed_share;
     fixed = std::min(fit.fixed(), most);
     bends = fit.bends();
     // Mean passes without prefill have small batches, which understate the fixed cost on a concave curve.
-    // Pages show the time of a prompt's chunks before their tokens, and that passes for a fixed cost.
-    const bool chunked = prompt_tokens > unchunked_share * limits.pass_tokens;
     if (averaged && !chunked && bends == model::PassFit::Bends{} && model.with_prefill().fixed_measured())
         fixed = std::min(std::max(fixed, sure_fixed_share * model.with_prefill().fixed()), most);
     best.pass = pace * std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
