@@ -32,7 +32,8 @@ class Units(OperateCase):
     def test_a_wrong_duration_names_the_remedy(self) -> None:
         for setting, message in (("ttft=5sec", "ttft: must be a number of milliseconds, or have the unit"), ("ttft=1s5", "have the unit"),
                                  ("ttft=1.2.3s", "have the unit"), ("ttft=500m", "m means minutes"), ("ttft=0s", "above 0"),
-                                 ("ttft=-1s", "must be a number"), (f"ttft={'9' * 305}y", "have the unit"), ("min_endpoint=2s", "whole number"),
+                                 ("ttft=-1s", "must be a number"), (f"ttft={'9' * 305}y", "have the unit"),
+                                 ("min_endpoint=2s", "whole number"),
                                  ("load_adjustment_interval=1500ms", "whole number, not 1.5 (in seconds)")):
             done = run("config", "show", "--set", setting)
             self.assertNotEqual(done.returncode, 0, setting)
@@ -79,8 +80,15 @@ class Targets(OperateCase):
         planner.stop()
         self.assertEqual(run("replay", str(self.folder / "journal/chat")).returncode, 0)
 
+    def test_a_row_that_the_measurements_contradict_is_doubted(self) -> None:
+        models = self.models({"": 4}, {"measure_only": True}, replicas=4)
+        models.fleets[""].engines[0].rate = 20
+        models.serve()
+        until(lambda: any("below the measured P99" in row["targets"]["note"] for row in models.rows().values()), "the note")
+
     def test_targets_that_were_meant_in_seconds_are_named(self) -> None:
-        models = self.models({"": 30}, {"ttft": 0.5, "itl": 0.05, "max_gpu_budget": 12, "scrape.interval_s": 1, "policy.engine_silent_s": 5}, replicas=2)
+        settings = {"ttft": 0.5, "itl": 0.05, "max_gpu_budget": 12, "scrape.interval_s": 1, "policy.engine_silent_s": 5}
+        models = self.models({"": 30}, settings, replicas=2)
         self.wait_ticks(models.serve(), 30)
         text = models.run("status").stdout
         # An ITL of 14 ms, which is 10% above that of an idle engine, would fill 8 replicas.

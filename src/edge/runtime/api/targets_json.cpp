@@ -1,5 +1,7 @@
 #include "runtime/api/targets_json.hpp"
 
+#include <algorithm>
+
 #include "core/algorithm_choice.hpp"
 #include "plan/pipeline/explain/target_survey.hpp"
 #include "wire/base/json_units.hpp"
@@ -29,7 +31,19 @@ void write_target_option(wire::JsonWriter& w, const plan::TargetOption& option, 
     w.end_object().end_object();
 }
 
-// Says what is missing, and which pool's replicas are counted.
+// Whether at least the option's replicas are ready, and still have a percentile above its targets.
+bool is_contradicted(const plan::TargetOption& option, const plan::TargetSurvey& survey,
+                     const Service& service) {
+    const plan::Planner& planner = service.planner();
+    const Mode mode = planner.config().mode;
+    const bool missed = (mode != Mode::decode && survey.ttft.p99 > option.ttft) ||
+                        (mode != Mode::prefill && survey.itl.p99 > option.itl);
+    return missed && std::ranges::all_of(roles_in(mode), [&](Role role) {
+               return option.now[role] <= planner.ready_at(role, service.now());
+           });
+}
+
+// Says what is missing or doubtful, and which pool's replicas are counted.
 std::string survey_note(const plan::TargetSurvey& survey, const Service& service) {
     const auto& report = service.diagnostics();
     if (survey.options.empty() || !report)
@@ -37,6 +51,9 @@ std::string survey_note(const plan::TargetSurvey& survey, const Service& service
                    ? "Targets are proposed once the engines have served some requests."
                    : "The classic policy proposes no targets.";
     std::string note = "Replicas are estimates, before any minimum, maximum or budget.";
+    if (std::ranges::any_of(survey.options,
+                            [&](const auto& option) { return is_contradicted(option, survey, service); }))
+        note += " Targets below the measured P99 may need more replicas than are ready now.";
     for (const Role role : all_roles) {
         const std::optional<RoleWhy>& why = report->why.role[role];
         if (why && why->stages && !why->stages->reference_pool.empty())
