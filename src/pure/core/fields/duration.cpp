@@ -67,6 +67,8 @@ Result<FieldValue> in_field_unit(const FieldInfo& field, const FieldValue& value
     if (written == nullptr || unit == nullptr) return value;
     const std::string_view text = trim_blanks(*written);
     if (text.find_first_of(number_characters) != 0 || parse_exact<double>(text)) return value;
+    // The message of coerce() quotes the text, which lets the loader point out a no-break space.
+    if (std::ranges::any_of(text, [](char c) { return static_cast<unsigned char>(c) > '~'; })) return value;
     const std::string name{unit->name};
     const std::optional<double> number = duration_in(field.unit, text);
     if (!number)
