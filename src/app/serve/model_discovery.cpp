@@ -1,6 +1,7 @@
 #include "app/serve/model_discovery.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -112,8 +113,14 @@ ModelDiscovery::ModelDiscovery(boost::asio::io_context& io, const ModelDefaults&
     const std::optional<std::string> folder = defaults.share().journal_dir;
     if (!folder) return;
     reviewer_->path = *folder + "/_annotations.json";
-    if (port::read_file(*reviewer_->path, stored_bytes_max, reviewer_->stored) == 0)
-        reviewer_->models = ModelReview{wire::parse_accepted_workloads(reviewer_->stored)};
+    if (port::read_file(*reviewer_->path, stored_bytes_max, reviewer_->stored) == ENOENT) return;
+    const std::vector<wire::ManagedWorkload> accepted = wire::parse_accepted_workloads(reviewer_->stored);
+    if (accepted.empty() && reviewer_->stored != wire::accepted_workloads_json({}))
+        spdlog::warn(
+            "discovery: {} is unreadable and will be replaced; a model with wrong annotations is not scaled "
+            "until you correct them",
+            *reviewer_->path);
+    reviewer_->models = ModelReview{accepted};
 }
 
 std::function<DeploymentReview(ReviewRequest)> ModelDiscovery::prepare_review() {

@@ -227,6 +227,13 @@ class Labels(LabelCase):
         self.shell(annotate + "min_endpoint=4")
         until(lambda: self.desired(name="chat") == 4, "the corrected annotations apply")
 
+        self.assertNotIn("is unreadable", self.server.err.text)
+        self.assertEqual(self.server.stop(), 0)
+        next(self.folder.rglob("_annotations.json")).write_text("{")
+        self.server = self.run_pod(self.planner_pods()[0], FAST, self.server.ports)
+        self.wait_ticks("chat", 2)
+        self.assertIn("_annotations.json is unreadable", self.server.err.text)
+
     def test_a_measured_model_keeps_its_replicas_when_it_gets_targets(self) -> None:
         self.add(self.api, "code", TARGETS | {"dynaplan/min_endpoint": "2"})
         self.add(self.api, "chat", {"dynaplan/price": "1"}, replicas=6)

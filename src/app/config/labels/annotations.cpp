@@ -266,6 +266,11 @@ Result<ModelEntry> entry_of_model(const LabelledModel& model, const std::set<std
     if (!is_local_name(model.local_name) || !is_local_name(model.name_space()))
         return failure(
             "the workload's name is too long for a model; set dynaplan/model to at most 63 characters");
+    // Its directory would have the name of a file of another model.
+    for (const std::string ending : {".ledger", ".load", ".decided"}) {
+        if (model.local_name.ends_with(ending))
+            return failure("a model's name cannot end in " + ending + "; set dynaplan/model to another");
+    }
     EntryBuilder builder;
     for (const ManagedWorkload& workload : model.workloads) {
         // The group keeps a custom resource of the same kind from being taken for it.

@@ -92,6 +92,15 @@ TEST_CASE("labels: the team is told of a setting that has no effect") {
     platform.check_told("chat", "Accepted", "1 replica stays");
 }
 
+TEST_CASE("labels: a model cannot take the name of another model's files") {
+    FakePlatform platform;
+    platform.label("chat");
+    platform.label("chat.ledger");
+    platform.review();
+    CHECK(platform.runs("chat"));
+    platform.check_told("chat.ledger", "Refused", "cannot end in .ledger");
+}
+
 TEST_CASE("labels: no annotation is taken for a misspelt pause") {
     for (const AnnotationRow& row : annotation_rows()) CHECK(wire::misspelt_pause_names({row.name}).empty());
 }
