@@ -735,6 +735,7 @@ components:
                     ready: {type: integer}
                     desired: {type: integer}
                     load: {type: number, nullable: true, description: In replicas.}
+                    reasons: {$ref: '#/components/schemas/StatedReasons'}
                     advised: {type: integer, nullable: true, description: Only in advisory mode.}
                     advised_pools: {type: object, additionalProperties: {type: integer}}
               gpus: {type: number, nullable: true}
@@ -1382,6 +1383,7 @@ components:
             properties:
               text: {type: string, description: Human-readable explanation.}
               conclusion: {$ref: '#/components/schemas/Conclusion'}
+              reasons: {$ref: '#/components/schemas/StatedReasons'}
               findings: {$ref: '#/components/schemas/Findings'}
               summary: {type: array, items: {type: string}, description: The demand and the outcome in a line each.}
               lines: {$ref: '#/components/schemas/StageLines'}
@@ -1400,6 +1402,10 @@ components:
         measure_only: {type: boolean}
         scale_down_window_s: {type: number, nullable: true}
         warnings: {$ref: '#/components/schemas/Warnings'}
+    StatedReasons:
+      type: array
+      description: "The codes of the reasons that the role's sentences give in words, holds first. Absent with the classic policy."
+      items: {type: string}
     Conclusion: {type: string, description: "The result of the last tick or its holds, in words."}
     Findings:
       type: array
@@ -1445,6 +1451,7 @@ components:
               expected: {type: integer, minimum: 0, nullable: true}
               text: {type: string, description: "As in `/v1/explain`; empty before the first tick."}
               conclusion: {$ref: '#/components/schemas/Conclusion'}
+              reasons: {$ref: '#/components/schemas/StatedReasons'}
               findings: {$ref: '#/components/schemas/Findings'}
               summary: {type: array, items: {type: string}, description: The demand and the outcome in a line each.}
               lines: {$ref: '#/components/schemas/StageLines'}

@@ -69,13 +69,15 @@ class Explain(Case):
         planner = self.serve([self.engine(), self.engine(seed=1), hung])
         lines = self.explain(planner, rf"(?s)Outcomes: .*warning: .*:{hung.port} .*timed out").splitlines()
         self.assertRegex(lines[0],
-                         r"^decode: Scale-down is blocked, because some engines report no metrics.*\(engines_missing\)\. This ends ")
+                         r"^decode: Scale-down is blocked, because some engines report no metrics[a-z ]*\. This ends ")
+        for answer in (planner.call("GET", "/v1/explain")[1], planner.call("GET", "/v1/status")[1]["deployments"][0]):
+            self.assertIn("engines_missing", answer["roles"]["decode"]["reasons"])
         stages = [match[1] for line in lines if (match := re.match(r"  (\w+): ", line))]
         self.assertEqual(stages, ["Demand", "Capacity", "Outcomes", "Recommend", "Stabilize", "Hold", "Limit"])
 
     def test_the_window_is_known_before_a_startup_was_measured(self) -> None:
         planner = self.serve(startup_time_s=200)
-        self.assertIn("The scale-down window is 400 s.", self.explain(planner, r"^decode: Keeping 3 replicas.*scale_down_stabilizing"))
+        self.assertIn("The scale-down window is 400 s.", self.explain(planner, r"^decode: Keeping 3 replicas.*stabilization window"))
         self.assertEqual(planner.metric("dynaplan_shrink_after_seconds"), 400)
 
     def test_the_earliest_scale_down_is_when_the_decision_comes(self) -> None:
@@ -86,7 +88,7 @@ class Explain(Case):
         self.assertAlmostEqual(published.timestamp(), earliest, delta=3)
 
     def test_the_minimum_is_named_instead_of_the_window(self) -> None:
-        text = self.explain(self.serve(min_endpoint=3), r"^decode: Keeping 3 replicas, because the minimum applies")
+        text = self.explain(self.serve(min_endpoint=3), r"^decode: Keeping 3 replicas, because the minimum replica count applies")
         self.assertNotIn("earliest", text)
 
     def test_an_unreachable_target_is_explained_and_logged_once(self) -> None:
@@ -95,7 +97,7 @@ class Explain(Case):
         ticks = planner.metric("dynaplan_load_ticks_total")
         until(lambda: planner.metric("dynaplan_load_ticks_total") >= ticks + 2, "two more ticks")
         self.assertEqual(planner.stop(), 0)
-        self.assertEqual(len(re.findall(r"warning .*misses the ITL target of 5 ms", planner.err.text)), 1)
+        self.assertEqual(len(re.findall(r"warning .*misses the ITL target of 5 ms.*\(sla_unreachable\)", planner.err.text)), 1)
 
     def test_another_server_is_named_by_its_url(self) -> None:
         url = f"http://127.0.0.1:{self.engine(fault=404).port}"

@@ -139,7 +139,7 @@ class Scaling(ScrapeCase):
         planner = self.serve([engine.url for engine in engines], {"itl": 100, "ttft": 2000, "scale_down_window_s": 1, "startup_time_s": 1})
         until(lambda: planner.metric("dynaplan_load_ticks_total") >= 10, "enough ticks for a scale-down")
         self.assertRegex(self.run_program("control", "--url", planner.url, "--explain", "--stages"),
-                         r"Recommend: [1-4] replica.*engines_missing")
+                         r"Recommend: [1-4] replica.*Scale-down is blocked, because some engines report no metrics")
         self.assertEqual((planner.ready(), planner.decisions()), (5, []))
         engines[-1].fault = None
         self.assertLess(planner.decision(0)["decode"], 5)

@@ -8,6 +8,7 @@
 #include "wire/base/date_time.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/step/attainment.hpp"
+#include "wire/step/reason_text.hpp"
 #include "wire/step/trial_text.hpp"
 
 namespace dynaplan::app {
@@ -59,6 +60,11 @@ void write_roles(wire::JsonWriter& w, const runtime::Service& service) {
         w.member("desired", planner.expected(role).value_or(ready).count());
         const bool staged = report && report->why.role[role] && report->why.role[role]->stages;
         w.member_or_null("load", staged ? report->why.role[role]->stages->demand.load : std::nullopt);
+        if (staged) {
+            w.key("reasons").begin_array();
+            for (const Reason reason : wire::stated_reasons(role, *report)) w.value(to_string(reason));
+            w.end_array();
+        }
         if (planner.config().advisory && !planner.config().measure_only)
             write_advice(w, service.found().recommended[role],
                          staged ? &*report->why.role[role]->stages : nullptr);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "core/algorithm_choice.hpp"
 #include "wire/step/explanation.hpp"
 
 namespace dynaplan::runtime {
@@ -20,10 +21,11 @@ std::optional<std::string> unreachable_target(const Service& service, Role phase
         implausible_factor * target < *best
             ? fmt::format(" A bare number is milliseconds; for seconds, write {:g}s.", target.count())
             : "";
+    const char* code = uses_pipeline(service.planner().config()) ? "" : " (sla_unreachable)";
     return fmt::format(
-        "Even an idle replica misses the {} target of {:g} ms: it takes {:.1f} ms (sla_unreachable). "
+        "Even an idle replica misses the {} target of {:g} ms: it takes {:.1f} ms{}. "
         "Raise {}, or use a faster engine.{}",
-        ttft ? "TTFT" : "ITL", target.count(), best->count(), ttft ? "ttft" : "itl", hint);
+        ttft ? "TTFT" : "ITL", target.count(), best->count(), code, ttft ? "ttft" : "itl", hint);
 }
 
 std::vector<std::string> findings_of(const Service& service, Role role) {

@@ -22,16 +22,16 @@ void add_fallbacks(Role role, const std::vector<PoolResult>& pools, KeyedEvents&
     for (const PoolResult& pool : pools) {
         if (pool.reason != PoolReason::fallback) continue;
         FleetEvent event{"PoolFallback", true, role, {pool.name}, ""};
-        event.message = fmt::format("Pool {} stands in for replicas that have not come, and is set to {}.",
+        event.message = fmt::format("Pool {} stands in for replicas that have not started, and is set to {}.",
                                     pool.name, pluralized(pool.replicas.count(), "replica"));
         for (const PoolResult& other : pools) {
             if (&other == &pool || (!other.unavailable_since && other.unavailable == Replicas{0})) continue;
             event.pools.push_back(other.name);
             event.message +=
                 other.replicas == Replicas{0}
-                    ? fmt::format(" Pool {} is unavailable; check its stock and pods.", other.name)
-                    : fmt::format(" Pool {} has {} of {} ready; check its stock and pods.", other.name,
-                                  other.ready.count(), other.replicas.count());
+                    ? fmt::format(" Pool {} is unavailable; check its pods, quota and free GPUs.", other.name)
+                    : fmt::format(" Pool {} has {} of {} ready; check its pods, quota and free GPUs.",
+                                  other.name, other.ready.count(), other.replicas.count());
         }
         found.emplace_back("fallback " + pool.name, std::move(event));
     }
@@ -60,7 +60,8 @@ void add_limits(Role role, const RoleWhy& why, TimePoint now, KeyedEvents& found
         found.emplace_back(fmt::format("{} {}", to_string(role), cause), std::move(event));
     };
     if (why.load_reason == Reason::sla_unreachable && why.best_reachable) {
-        add("target", "Scaling does not help (sla_unreachable): an idle replica already takes " +
+        const std::string code = why.stages ? "" : " (sla_unreachable)";  // as in explanations
+        add("target", "Scaling does not help" + code + ": an idle replica already takes " +
                           wire::brief(*why.best_reachable) +
                           ". Raise the latency target, or use faster replicas.");
     }
@@ -87,9 +88,11 @@ std::string cause_of_change(const ScaleTo& proposal, Role role, const std::strin
     std::string text = ": " + wire::change_detail(role, plain, total);
     if (!why->stages) return text;
     const std::vector<PoolResult>& pools = why->stages->pools;
-    if (const auto own = std::ranges::find(pools, pool, &PoolResult::name); own != pools.end())
-        text += fmt::format(". Pool {} has this count because {}", pool, wire::pool_cause(*own));
-    return text;
+    const auto own = std::ranges::find(pools, pool, &PoolResult::name);
+    if (own == pools.end()) return text;
+    const std::string_view cause = wire::pool_cause(*own);
+    if (text.find(cause) != std::string::npos) text.clear();  // the next sentence would repeat it
+    return fmt::format("{}. Pool {} has this count because {}", text, pool, cause);
 }
 
 }  // namespace

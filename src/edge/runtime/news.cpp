@@ -88,8 +88,9 @@ void News::look_at_target(Role phase, std::vector<NewsLine>& lines) {
     const PlannerConfig& config = service_.planner().config();
     const Millis target = phase == Role::prefill ? config.ttft : config.itl;
     const std::optional<std::string> sentence = unreachable_target(service_, phase);
-    if (sentence && std::exchange(logged_unreachable_[phase], target) != target)
-        lines.push_back({true, *sentence});
+    if (!sentence || std::exchange(logged_unreachable_[phase], target) == target) return;
+    // Logs are searched for the code, which only the classic policy has in the sentence.
+    lines.push_back({true, *sentence + (uses_pipeline(config) ? " (sla_unreachable)" : "")});
 }
 
 void News::look_at_capability(Role role, std::vector<NewsLine>& lines) {

@@ -16,8 +16,10 @@ void SafetyLog::update(Role role, const Stages& stages, TimePoint now, std::vect
     logged_ = limit;
     logged_at_[limit] = now;
     lines.push_back(
-        {true, fmt::format("{}: {} See docs/guides/troubleshooting.md#a-safety-limit-acts", to_string(role),
-                           wire::safety_finding(*stages.safety, stages.limit.replicas))});
+        {true,
+         fmt::format("{}: The safety limit {} {} See docs/guides/troubleshooting.md#a-safety-limit-acts",
+                     to_string(role), to_string(limit),
+                     wire::safety_change(*stages.safety, stages.limit.replicas))});
 }
 
 }  // namespace dynaplan::runtime

@@ -56,7 +56,8 @@ void TrialLog::update_trial(const Stages& stages, TimePoint now, std::vector<New
 void TrialLog::update_baselines(const Stages& stages, TimePoint now, std::vector<NewsLine>& lines) {
     for (const BaselineResult& baseline : stages.baselines) {
         if (logged_baselines_.insert_or_assign(baseline.symptom, now).second)
-            lines.push_back({true, wire::baseline_finding(baseline, now, stages.demand)});
+            lines.push_back(
+                {true, wire::baseline_finding(baseline, now, stages.demand) + " (growth_ineffective)"});
     }
     for (auto entry = logged_baselines_.begin(); entry != logged_baselines_.end();) {
         auto& [symptom, last_seen] = *entry;

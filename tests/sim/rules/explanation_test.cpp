@@ -88,7 +88,7 @@ TEST_CASE("explanations: the figures of a tick agree, or the text names their wi
             if (count >= 0.99 * need && count < 1.01 * need + 1.0) return;
             const std::string line = recommend.substr(0, recommend.find("Stabilize: "));
             CHECK((says(line, "because") || says(line, "shortfall") || says(line, "also covers") ||
-                   says(line, " > ") || says(text, "on trial")));
+                   says(line, "above the limit of") || says(text, "extra replica")));
         });
     }
     CHECK(equal_rates > 500);
@@ -110,7 +110,8 @@ TEST_CASE("explanations: every wait has an end, and no scale-down comes before i
             earliest = 0.0;
             if (!waits && fleet.last_report.holds.empty()) return;
             for (const std::string& text : {conclusion_of(fleet), text_of(fleet)}) {
-                CHECK((says(text, " ends when ") || says(text, "the earliest scale-down is in about")));
+                CHECK((says(text, " ends when ") || says(text, "will try more replicas again") ||
+                       says(text, "the earliest scale-down is in about")));
                 if (says(text, "earliest")) earliest = fleet.now + after(text, "scale-down is in about ");
             }
             timed_waits += earliest > 0.0 ? 1 : 0;
@@ -132,8 +133,8 @@ TEST_CASE("explanations: the detail of a scale-up shows something above its limi
             if (std::exchange(before, fleet.target) >= fleet.target) return;
             const std::string detail = wire::change_detail(Role::decode, why, Replicas{fleet.target});
             INFO(detail);
-            CHECK((says(detail, " > ") || says(detail, "forecast load") || says(detail, "queued") ||
-                   says(detail, "on trial")));
+            CHECK((says(detail, "above the limit of") || says(detail, "forecast load") ||
+                   says(detail, "queued") || says(detail, "extra replica")));
         });
     }
     CHECK(breaches > 0);

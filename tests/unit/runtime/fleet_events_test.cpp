@@ -15,8 +15,7 @@ TEST_CASE("fleet events: a warning comes once for each episode, and again before
     const std::vector<FleetEvent> first = warnings.update(why, at_seconds(0.0));
     REQUIRE(first.size() == 1);
     CHECK(first[0].reason == "ScalingDoesNotHelp");
-    CHECK(first[0].message.starts_with(
-        "decode: Scaling does not help (growth_ineffective): 2% of the requests"));
+    CHECK(first[0].message.starts_with("decode: Scaling does not help: 2% of the requests"));
     std::size_t repeats = 0;
     for (int minute = 1; minute <= 40; ++minute)
         repeats += warnings.update(minute % 2 == 0 ? why : Why{}, at_seconds(60.0 * minute)).size();
@@ -52,7 +51,7 @@ TEST_CASE("fleet events: only a leader that scales warns of an unreachable targe
         std::size_t count = 0;
         rig.service.on_change = [&] {
             for (const FleetEvent& event : events.look())
-                count += event.message.find("sla_unreachable") != std::string::npos ? 1 : 0;
+                count += event.message.find("an idle replica already takes") != std::string::npos ? 1 : 0;
         };
         rig.service.start(leads);
         rig.run(120.0, {"1"}, 1000);

@@ -33,7 +33,7 @@ TEST_CASE_FIXTURE(LimitedRole, "safety log: a lasting limit warns and counts onc
     REQUIRE(tick(5, SafetyLimit::growth) == 1);
     CHECK(lines[0].warning);
     CHECK(lines[0].text.starts_with(
-        "decode: The safety limit growth changed the proposed 40 replicas to 13, because the proposal"));
+        "decode: The safety limit growth changed the proposed 40 replicas to 13, because more replicas"));
     CHECK(tick(3600, SafetyLimit::growth) == 1);
     CHECK(activations(SafetyLimit::growth) == 1);
     CHECK(tick(3605, SafetyLimit::not_zero) == 2);

@@ -46,7 +46,8 @@ TEST_CASE_FIXTURE(LoggedRole, "trial log: a trial that helps has a line at each 
     CHECK(run(60.0).empty());
     open_trial(3);
     CHECK(line(60.0) ==
-          "decode: trial began: 2% of the requests are rejected, so 3 replicas above the need are on trial");
+          "decode: trial began: 2% of the requests are rejected, so Dynaplan is testing whether 3 extra "
+          "replicas help");
     open_trial(4);
     CHECK(run(600.0).empty());
     stages.trial.reset();
@@ -74,6 +75,7 @@ TEST_CASE_FIXTURE(LoggedRole, "trial log: a baseline warns once, also across fur
     CHECK(lines[0] ==
           "decode: trial against rejections ended: more replicas did not help, and are given back");
     CHECK(lines[1].starts_with("!decode: Scaling does not help"));
+    CHECK(lines[1].ends_with("(growth_ineffective)"));
     CHECK(lines[1].find("per_host_thresholds") != std::string::npos);
     open_trial(3);
     CHECK(line(900.0).starts_with("decode: trial began"));

@@ -21,7 +21,7 @@ function duration(seconds) {
 // Rounds down, so that only a full share reads 100%.
 const percentText = (share) => `${grouped.format(Math.floor(1000 * share + 1e-6) / 10)}%`;
 
-const UNKNOWN_ATTAINMENT = 'The engines look capped by a router, and nothing shows its queue or its rejections. Set traffic.scrape_urls to the frontends.';
+const UNKNOWN_ATTAINMENT = 'A router may be holding requests back from the engines, and Dynaplan cannot see its queue. Set traffic.scrape_urls to the frontends.';
 
 const counted = (count, noun) => `${grouped.format(count)} ${noun}${count === 1 ? '' : 's'}`;
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
@@ -50,9 +50,26 @@ function fate(decision) {
   return `#${decision.decision_id} ${decision.outcome ? decision.outcome.replace('_', ' ') + after : 'pending'}`;
 }
 
+const DEMAND_SOURCES = {
+  measured: 'measured work', saturation: 'saturated engines', recurrence: 'a recurring pattern', predictor: 'the load predictor',
+  traffic: 'traffic metrics', unserved: 'queued or rejected requests', bursts: 'earlier peaks', idle: 'idle engines', unknown: 'incomplete data',
+};
+const BOTTLENECKS = {itl: 'the ITL target', ttft: 'the TTFT target', sequences: 'the maximum batch size', kv_cache: 'the KV cache'};
+const SYMPTOM_SHARES = {
+  rejections: 'of the requests are rejected', late_requests: 'of the served requests are late',
+  traffic_count: 'of the counted traffic does not reach the engines',
+};
+const SAFETY_LIMITS = {serving_replicas: 'to keep serving replicas', not_zero: 'to keep one replica', growth: 'to stop runaway growth'};
+
 function symptomText({symptom, level}) {
-  if (symptom === 'saturation' || typeof level !== 'number') return symptom;
-  return `${symptom} at ${symptom === 'queue' ? `${number(level)} requests` : `${number(100 * level)}%`}`;
+  if (symptom === 'saturation') return 'the engines run at a limit';
+  if (typeof level !== 'number') return symptom;
+  return symptom === 'queue' ? `${number(level)} requests wait` : `${number(100 * level)}% ${SYMPTOM_SHARES[symptom] ?? symptom}`;
+}
+
+function breachText({kind, value, limit}) {
+  const [what, unit] = {itl: ['an ITL', 'ms'], ttft: ['an expected TTFT', 'ms']}[kind] ?? ['a queue', 'requests'];
+  return `one engine has ${what} of ${number(value)} ${unit}, above the limit of ${number(limit)}`;
 }
 
 function marginText({margin, margin_parts: parts = {}}) {
@@ -78,33 +95,34 @@ function stageLines(stages) {
     ...(source === 'measured' ? known(capacity.estimated_attainment, (v) => `estimated ${percentText(v)}`) : []),
   ];
   const lines = [
-    [`demand: ${demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas over up to 2 min`),
+    [`demand: based on ${DEMAND_SOURCES[demand.basis] ?? demand.basis}`, ...known(demand.load, (v) => `load ${number(v)} replicas over up to 2 min`),
      ...known(demand.forecast, (v) => `forecast ${number(v)} within ${duration(demand.horizon_s)}`),
      ...(demand.margin ? [marginText(demand)] : []),
      ...known(demand.forecast_error, (v) => `forecast error ${number(100 * v)}%`),
-     ...(demand.burst_floor && !stages.tuning ? [`burst floor ${number(demand.burst_floor)}`] : []),
+     ...(demand.burst_floor && !stages.tuning ? [`at least ${number(demand.burst_floor)} for bursts`] : []),
      ...(demand.waiting ? [`${number(demand.waiting)} requests waiting`] : []),
      ...(demand.rejected_rps ? [`${number(demand.rejected_rps)} requests/s rejected`] : []),
      ...(demand.traffic_disagrees ? ['traffic metrics ignored'] : [])].join(', '),
-    [`capacity: limited by ${capacity.bottleneck}`, ...known(capacity.utilization, (v) => `planned utilization ${number(100 * v)}%`),
-     ...known(capacity.learned_limit, (v) => `learned limit ${number(100 * v)}%`), ...known(capacity.gain, (v) => `gain ${number(v)}`),
+    [`capacity: limited by ${BOTTLENECKS[capacity.bottleneck] ?? capacity.bottleneck}`, ...known(capacity.utilization, (v) => `planned utilization ${number(100 * v)}%`),
+     ...known(capacity.learned_limit, (v) => `serves ${number(100 * v)}% of its modelled capacity`),
+     ...(stages.tuning ? [] : known(capacity.gain, (v) => `gain ${number(v)}`)),
      ...attainment].join(', '),
   ];
   if (stages.tuning) lines.push(tuningText(stages.tuning));
-  if (stages.trial) lines.push(`trial: ${counted(stages.trial.replicas, 'replica')} above the need, against ${symptomText(stages.trial)}`);
+  if (stages.trial) lines.push(`trial: testing ${counted(stages.trial.replicas, 'extra replica')}, because ${symptomText(stages.trial)}`);
   for (const baseline of stages.baselines ?? []) lines.push(`scaling does not help: ${symptomText(baseline)}`);
   for (const name of ['recommend', 'stabilize', 'hold', 'limit']) {
-    if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${stages[name].reason})`);
+    if (stages[name]) lines.push(`${name}: ${stages[name].replicas} (${describe(stages[name]).text})`);
   }
-  if (stages.safety) lines.push(`safety limit ${stages.safety.limit}: changed the proposed ${counted(stages.safety.proposed, 'replica')}`);
+  const {safety} = stages;
+  if (safety) lines.push(`a safety limit changed the proposed ${counted(safety.proposed, 'replica')} ${SAFETY_LIMITS[safety.limit] ?? safety.limit}`);
   for (const pool of stages.pools ?? []) {
-    if (pool.replicas || pool.ready) lines.push(`pool ${pool.name}: ${pool.replicas} (${pool.reason}), ${pool.ready} ready`);
+    if (pool.replicas || pool.ready) lines.push(`pool ${pool.name}: ${pool.replicas} (${POOL_REASONS[pool.reason] ?? pool.reason}), ${pool.ready} ready`);
   }
-  const {breach} = stages;
-  if (breach) lines.push(`breach: ${breach.kind} ${number(breach.value)} > ${number(breach.limit)} ${breach.kind === 'queue' ? 'requests' : 'ms'}`);
+  if (stages.breach) lines.push(breachText(stages.breach));
   for (const kind of ['hot', 'slow']) {
     const engine = stages[`${kind}_engine`];
-    if (engine) lines.push(`${kind} engine: ${engine.worker_id} rank ${engine.dp_rank}`);
+    if (engine) lines.push(`${kind === 'hot' ? 'overloaded' : kind} engine: ${engine.worker_id} rank ${engine.dp_rank}`);
   }
   return lines;
 }
@@ -136,10 +154,10 @@ function whyOf(role, why) {
   const untrusted = take('engines_untrusted');
   if (untrusted) lines.push(`inaccurate model for ${counted(untrusted, 'engine')}: using recent pass times`);
   const clamps = take('clamps');
-  if (clamps) lines.push(`limited by ${[].concat(clamps).join(', ')}`);
+  if (clamps && !stages) lines.push(`limited by ${[].concat(clamps).join(', ')}`);
   const [needed, held] = ['needed', 'held'].map(take);
   if (needed !== undefined) lines.push(`recent demand requires at least ${needed}`);
-  if (held !== undefined) lines.push(`held: ${held}`);
+  if (held !== undefined) lines.push(`held: ${stages ? describe({reason: held}).text : held}`);
   for (const [key, value] of Object.entries(why)) {
     if (!told.has(key)) lines.push(`${key.replaceAll('_', ' ')}: ${typeof value === 'object' ? JSON.stringify(value) : value}`);
   }

@@ -11,6 +11,7 @@
 #include "wire/base/json_writer.hpp"
 #include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
+#include "wire/step/reason_text.hpp"
 #include "wire/step/summary_text.hpp"
 #include "wire/step/trial_text.hpp"
 
@@ -74,6 +75,11 @@ void write_role_status(wire::JsonWriter& w, const Service& service, const Surrou
         w.member("scale_down_at", seconds_of(*why->stages->scale_down_at));
     if (const auto& why = report->why.role[role]; why && why->stages && why->stages->trial)
         w.member("trial_text", wire::trial_sentence(*why->stages->trial));
+    if (const auto& why = report->why.role[role]; why && why->stages) {
+        w.key("reasons").begin_array();
+        for (const Reason reason : wire::stated_reasons(role, *report)) w.value(to_string(reason));
+        w.end_array();
+    }
     w.member("conclusion", conclusion_of(service, around, role));
     const PlannerConfig& config = service.planner().config();
     const std::vector<std::string> none;

@@ -174,11 +174,12 @@ std::optional<PauseNotice> PauseOrders::judge(Object& object, const Counts& coun
     if (reading == PauseReading::doubtful) return settle_doubt(object, counts, now);
     if (!object.order.value)
         object.order = next_order({object.order.serial, sighting.value}, std::nullopt, now);
-    return PauseNotice{false, change_text(object.object, sighting.value) +
-                                  " through a rollback, a replacement or a sync. The last order stays: " +
-                                  (object.pause_of(object.order.value, now)
-                                       ? in_quotes(object.order.value.value_or("")) + '.'
-                                       : "no pause.")};
+    return PauseNotice{
+        false,
+        change_text(object.object, sighting.value) +
+            " through a rollback, a replacement or a sync. The last pause or resume still applies: " +
+            (object.pause_of(object.order.value, now) ? in_quotes(object.order.value.value_or("")) + '.'
+                                                      : "no pause.")};
 }
 
 // Takes the reading that removes fewer replicas.
@@ -196,7 +197,7 @@ PauseNotice PauseOrders::settle_doubt(Object& object, const Counts& counts, Time
             "it may be an old value. It is applied. Confirm it with dynaplan pause, or run dynaplan resume.";
     } else {
         object.doubt +=
-            "that may not be an order. It is ignored, because it could remove replicas. If you meant it, run "
+            "that may not be intended. It is ignored, because it could remove replicas. If you meant it, run "
             "dynaplan ";
         object.doubt += written ? "pause." : "resume.";
     }
@@ -224,9 +225,10 @@ std::vector<std::string> PauseOrders::warnings(TimePoint now) const {
         if (!object.doubt.empty() && (paused || age < doubt_shown_for)) texts.push_back(object.doubt);
         if (object.marks && object.overrides_manifest() &&
             (paused || object.pause_of(object.marks->value, now))) {
-            texts.push_back("A manifest sets the " + annotation_of(object.object) + " to " +
-                            in_quotes(object.marks->value.value_or("")) +
-                            ", which is not the last order. Remove the annotation from the manifest.");
+            texts.push_back(
+                "A manifest sets the " + annotation_of(object.object) + " to " +
+                in_quotes(object.marks->value.value_or("")) +
+                ", which differs from the last pause or resume. Remove the annotation from the manifest.");
         }
     }
     return texts;

@@ -197,15 +197,16 @@ std::string outcomes_sentence(const CapacityResult& capacity, const std::optiona
     if (m->ttft) out += ", mean TTFT is " + brief(*m->ttft);
     if (m->itl) out += ", mean ITL is " + brief(*m->itl);
     if (const std::string range = attainment_range(*m); !range.empty())
-        out += "; a target lies inside a bucket, so the histograms allow " + range;
+        out += "; a target lies between two histogram bounds, so the true attainment may be " + range;
     return out + ".";
 }
 
-// ", because CAUSE (reason)."
-std::string because(Reason reason, std::string_view cause, std::string_view other_cause = {}) {
-    std::string out;
-    if (!cause.empty()) out.append(", because ").append(cause).append(other_cause);
-    return out + " (" + std::string{to_string(reason)} + ").";
+// ", because CAUSE", or nothing without a cause.
+std::string because(std::string_view cause) { return cause.empty() ? "" : ", because " + std::string{cause}; }
+
+// Only the classic policy ends a sentence with the code of its reason.
+std::string full_stop(Reason reason, const RoleWhy& y) {
+    return y.stages ? "." : " (" + std::string{to_string(reason)} + ").";
 }
 
 std::string stage_sentence(const std::string& name, const Stages& s, const StageResult& stage,
@@ -214,15 +215,16 @@ std::string stage_sentence(const std::string& name, const Stages& s, const Stage
     const bool passed_on =
         input != nullptr && input->replicas == stage.replicas && input->reason == stage.reason;
     if (passed_on || stage.reason == Reason::no_change) return out + ".";
-    return out + because(stage.reason, reason_text(stage.reason, s).cause);
+    return out + because(reason_text(stage.reason, s).cause) + ".";
 }
 
 std::string breach_text(const EngineBreach& breach) {
     // A breach triggers a tick as soon as it begins, so the two are often close.
     const double digits = brief(breach.value) == brief(breach.limit) ? 6.0 : 3.0;
-    const std::string excess = brief(breach.value, digits) + " > " + brief(breach.limit, digits);
-    if (breach.kind == BreachKind::queue) return excess + " queued requests";
-    return (breach.kind == BreachKind::itl ? "ITL of recent passes " : "TTFT behind the queue ") + excess +
+    const std::string value = brief(breach.value, digits);
+    const std::string limit = ", above the limit of " + brief(breach.limit, digits);
+    if (breach.kind == BreachKind::queue) return value + " queued requests" + limit;
+    return (breach.kind == BreachKind::itl ? "an ITL of " : "an expected TTFT of ") + value + " ms" + limit +
            " ms";
 }
 
@@ -236,8 +238,9 @@ std::string recommend_sentence(const Stages& s) {
     constexpr double rounding = 1e-6;
     const Replicas for_need = s.recommend.replicas - (s.trial ? s.trial->replicas : Replicas{0});
     const double surplus = static_cast<double>(for_need.count()) - std::ceil(*need - rounding);
-    if (surplus < 0.0) return out + " A small shortfall, or the first interval of a jump, orders no more.";
-    return surplus > 0.0 ? out + " This also covers the rise until another order could be ready." : out;
+    if (surplus < 0.0) return out + " The shortfall is too small or too recent to add another replica.";
+    return surplus > 0.0 ? out + " This also covers the rise in load until the next scale-up could be ready."
+                         : out;
 }
 
 // `held` follows the recommendation.
@@ -283,14 +286,17 @@ bool blocks(const Hold& hold, Role role, const RoleWhy& y) {
     return hold.role == role && !waits_for_trial(hold.reason, y);
 }
 
-std::string held_sentence(const Hold& hold) { return " Held: " + std::string{to_string(hold.reason)} + "."; }
+std::string held_sentence(const Hold& hold, const RoleWhy& y) {
+    if (!y.stages) return " Held: " + std::string{to_string(hold.reason)} + ".";
+    return " " + hold_effect(hold.reason, false) + because(hold_text(hold.reason, y).cause) + ".";
+}
 
 std::string rates_text(double demand_rps, double engine_rps) {
     return brief(demand_rps) + " req/s at " + brief(engine_rps) + " each";
 }
 
 std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bool grows) {
-    if (s.safety) return "safety limit " + std::string{to_string(s.safety->limit)};
+    if (s.safety) return std::string{reason_text(Reason::safety_limit, s).cause};
     // With pools, the stages do not count real replicas.
     const bool resized = s.recommend.reason != Reason::no_change && s.recommend.replicas == s.hold.replicas;
     if (!s.pools.empty() && !resized) return pool_detail(s);
@@ -298,16 +304,18 @@ std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bo
     // Where the recommendation points elsewhere, a minimum, a maximum or a budget made the change.
     const Replicas asked = s.recommend.replicas + y.unavailable;
     const Reason reason = (grows ? asked > from : asked < from) ? s.recommend.reason : s.limit.reason;
-    if (reason == Reason::latency_breach && s.breach) return breach_text(*s.breach);
+    if (reason == Reason::latency_breach && s.breach) return "one engine has " + breach_text(*s.breach);
     if (grows && asked > from && s.trial && s.trial->replicas > Replicas{0}) return trial_clause(*s.trial);
     const std::string_view cause = reason_text(reason, s).cause;
-    if (!cause.empty() && (grows || asked >= from)) return std::string{cause};
+    const bool has_figures = reason == Reason::floor_applied || reason == Reason::scale;
+    if (!cause.empty() && !has_figures && (grows || asked >= from)) return std::string{cause};
     if (s.demand.basis == DemandBasis::traffic && y.demand_rps && y.engine_rps)
-        return "traffic forecast " + rates_text(*y.demand_rps, *y.engine_rps);
-    if (!s.demand.forecast || !s.capacity.utilization) return source_of(s.demand.basis);
-    return "forecast load " + brief(*s.demand.forecast) + " at " + percent(*s.capacity.utilization) +
-           " utilization" +
-           (s.demand.basis == DemandBasis::measured ? "" : ", from " + source_of(s.demand.basis));
+        return "traffic metrics forecast " + brief(*y.demand_rps) + " requests/s, and a replica serves " +
+               brief(*y.engine_rps);
+    if (!s.demand.forecast || !s.capacity.utilization) return "based on " + source_of(s.demand.basis);
+    return "forecast load of " + brief(*s.demand.forecast) + " replicas, at " +
+           percent(*s.capacity.utilization) + " utilization" +
+           (s.demand.basis == DemandBasis::measured ? "" : ", based on " + source_of(s.demand.basis));
 }
 
 std::string classic_detail(Role role, const RoleWhy& y, bool grows) {
@@ -320,30 +328,13 @@ std::string classic_detail(Role role, const RoleWhy& y, bool grows) {
     return out.empty() ? std::string{to_string(y.load_reason.value_or(Reason::scale))} : out;
 }
 
-std::string effect_of(Reason hold, bool scaling) {
-    switch (hold) {
-        case Reason::engines_missing:
-        case Reason::engines_stuck:
-        case Reason::traffic_unknown: return "Scale-down is blocked";
-        case Reason::budget_capped:
-        case Reason::maximum_applied:
-        case Reason::pools_unavailable:
-        case Reason::growth_ineffective:
-        case Reason::sla_unreachable:
-        case Reason::power_budget_clamped:
-        case Reason::power_budget_scale_up_suppressed: return "Scale-up is limited";
-        case Reason::decision_pending: return scaling ? "Further scaling is on hold" : "Scaling is on hold";
-        default: return "Scaling is on hold";
-    }
-}
-
-std::string hold_sentence(const Hold& hold, bool scaling, std::optional<TimePoint> now) {
+std::string hold_sentence(const Hold& hold, const RoleWhy& y, bool scaling, std::optional<TimePoint> now) {
     // The wait after a start or reconnect has the same reason, but always a deadline.
     const bool may_be_new = hold.reason == Reason::engines_missing && hold.deadline;
-    return effect_of(hold.reason, scaling) +
-           because(hold.reason, reason_text(hold.reason).cause,
-                   may_be_new ? " or have only just connected" : "") +
-           end_of(reason_text(hold.reason), hold.deadline, now);
+    const ReasonText text = hold_text(hold.reason, y);
+    return hold_effect(hold.reason, scaling) + because(text.cause) +
+           (may_be_new ? " or have only just connected" : "") + full_stop(hold.reason, y) +
+           end_of(text, hold.deadline, now);
 }
 
 std::string idle_sentence(const ExplanationContext& context) {
@@ -356,22 +347,19 @@ std::string idle_sentence(const ExplanationContext& context) {
 std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count,
                                const ExplanationContext& context) {
     const std::optional<TimePoint> now = context.now;
-    const bool by_load = y.load_reason && *y.load_reason != Reason::disabled;
-    Reason reason =
-        y.held.value_or(by_load ? *y.load_reason : y.throughput_reason.value_or(Reason::no_change));
-    // At the minimum, the end of the window changes nothing.
-    if (y.minimum == count && y.load_desired && *y.load_desired < count) reason = Reason::minimum_applied;
+    const Reason reason = unchanged_reason(y);
     const std::string out = "Keeping " + pluralized(count.count(), "replica");
     const bool nothing_to_do = reason == Reason::no_fpm_data || reason == Reason::no_change;
     if (count == Replicas{0} && nothing_to_do && !context.wakes_on.empty())
         return out + idle_sentence(context);
     if (reason == Reason::no_change && y.stages && y.load_desired == Replicas{0} && count > Replicas{0})
-        return out + ": a scale to zero needs policy.idle_windows without requests.";
+        return out + " until no request has come for policy.idle_windows.";
     if (reason == Reason::no_change) return out + ": no change is needed.";
     if (waits_for_trial(reason, y)) return out + "." + end_of_wait(y, {}, now);
     if (reason == Reason::insufficient_data && !y.missing_capability.empty())
-        return out + ", because " + missing_capability_text(role, y) + " (insufficient_data).";
-    return out + because(reason, text_of_reason(reason, y).cause) + end_of_wait(y, reason, now);
+        return out + ", because " + missing_capability_text(role, y) + full_stop(reason, y);
+    return out + because(text_of_reason(reason, y).cause) + full_stop(reason, y) +
+           end_of_wait(y, reason, now);
 }
 
 }  // namespace
@@ -408,7 +396,7 @@ std::vector<std::string> stage_findings(const Stages& s, std::optional<TimePoint
                                ") " + finding);
     };
     for (const ObstacleResult& obstacle : s.obstacles) findings.push_back(obstacle_finding(obstacle));
-    if (s.safety) findings.push_back(safety_finding(*s.safety, s.limit.replicas));
+    if (s.safety) findings.push_back("A safety limit " + safety_change(*s.safety, s.limit.replicas));
     add(s.hot_engine, "is overloaded while most others are not.");
     add(s.slow_engine, "is much slower than the others.");
     if (const auto finding = long_prompts_finding(s.demand)) findings.push_back(*finding);
@@ -426,7 +414,7 @@ std::string explanation_of(Role role, const DiagnosticsReport& report, std::opti
     if (wait && waits_for_trial(*wait, *y)) wait.reset();
     for (const Hold& hold : report.holds) {
         if (!blocks(hold, role, *y)) continue;
-        out += held_sentence(hold) + end_of(reason_text(hold.reason), hold.deadline, now);
+        out += held_sentence(hold, *y) + end_of(hold_text(hold.reason, *y), hold.deadline, now);
         wait.reset();
     }
     return out + end_of_wait(*y, wait, now);
@@ -447,7 +435,7 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
     if (obstructed) out += (scaling ? " " : "") + obstacle_finding(y->stages->obstacles.front());
     for (const Hold& hold : report.holds) {
         if (blocks(hold, role, *y) && !(obstructed && hold.reason == Reason::scaling_in_progress))
-            out += (out.empty() ? "" : " ") + hold_sentence(hold, scaling, context.now);
+            out += (out.empty() ? "" : " ") + hold_sentence(hold, *y, scaling, context.now);
     }
     out += out.empty() ? unchanged_sentence(role, *y, count, context) : end_of_wait(*y, {}, context.now);
     return y->stages ? out + baselines_conclusion(y->stages->baselines, context.now) : out;
@@ -457,7 +445,7 @@ std::vector<std::string> stage_lines(Role role, const DiagnosticsReport& report)
     const std::optional<RoleWhy>& y = report.why.role[role];
     if (!y) return {};
     std::string held;
-    for (const Hold& hold : report.holds) held += blocks(hold, role, *y) ? held_sentence(hold) : "";
+    for (const Hold& hold : report.holds) held += blocks(hold, role, *y) ? held_sentence(hold, *y) : "";
     return lines_of(role, *y, report, held);
 }
 

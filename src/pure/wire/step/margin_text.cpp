@@ -57,11 +57,10 @@ std::string rounded_time(Seconds time) {
 
 const char* forecast_clause(ForecastKind kind) {
     switch (kind) {
-        case ForecastKind::period: return " with its period";
-        case ForecastKind::trend: return " with its trend or period";
-        case ForecastKind::yesterday: return " with the rises that came at this time yesterday";
-        case ForecastKind::last_week:
-            return " with the rises that came at this time last week, or else yesterday";
+        case ForecastKind::period: return ", adjusted for its recurring pattern";
+        case ForecastKind::trend: return ", adjusted for its trend or recurring pattern";
+        case ForecastKind::yesterday: return ", adjusted for how it rose at this time yesterday";
+        case ForecastKind::last_week: return ", adjusted for how it rose at this time last week or yesterday";
         case ForecastKind::level: break;
     }
     return "";
@@ -81,16 +80,16 @@ std::string margin_clauses(const Stages& s) {
 std::string tuning_sentences(const Stages& s) {
     if (!s.tuning) return "";
     const Tuning& tuning = *s.tuning;
-    std::string out =
-        " Tuning: the highest load of " + rounded_time(tuning.window) + forecast_clause(tuning.forecast);
+    std::string out = " Tuning: Dynaplan plans for the highest load of the last " +
+                      rounded_time(tuning.window) + forecast_clause(tuning.forecast);
     if (tuning.margin > 0.0) out += ", plus " + percent(tuning.margin);
     if (tuning.minimum > Replicas{0})
-        out += ", and at least " + pluralized(tuning.minimum.count(), "replica");
+        out += ", and keeps at least " + pluralized(tuning.minimum.count(), "replica");
     // Rounding must not turn a miss of the setting into a hit.
     constexpr double parts = 1000.0;
-    out += ". Over about " + rounded_time(tuning.tested) + ", that would have attained " +
-           percent(std::floor(tuning.attainment * parts + 1e-6) / parts) + " on " + brief(tuning.replicas) +
-           " replicas.";
+    out += ". Over the last " + rounded_time(tuning.tested) + ", this would have met the targets for " +
+           percent(std::floor(tuning.attainment * parts + 1e-6) / parts) +
+           " of the requests with an average of " + brief(tuning.replicas) + " replicas.";
     if (tuning.reaches_setting) return out;
     return out + (tuning.replicas_to_reach ? " Reaching slo_attainment would have taken " +
                                                  brief(*tuning.replicas_to_reach) + " replicas."

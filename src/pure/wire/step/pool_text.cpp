@@ -11,11 +11,11 @@ namespace {
 std::string pool_line(const PoolResult& pool) {
     std::string out = "Pool " + pool.name + ": " + pluralized(pool.replicas.count(), "replica");
     if (pool.ready != pool.replicas) out += " (" + std::to_string(pool.ready.count()) + " ready)";
-    out += ", because " + std::string{pool_cause(pool)} + " (" + std::string{to_string(pool.reason)} + ").";
+    out += ", because " + std::string{pool_cause(pool)} + ".";
     if (pool.replica_rps) {
-        out += " A replica carries " + brief(*pool.replica_rps) + " requests/s";
+        out += " A replica serves " + brief(*pool.replica_rps) + " requests/s";
         if (pool.price_per_million_tokens)
-            out += ", at " + brief(*pool.price_per_million_tokens) + " for a million tokens";
+            out += ", at a cost of " + brief(*pool.price_per_million_tokens) + " per million tokens";
         out += ".";
     } else if (pool.reason != PoolReason::too_slow) {
         out += " Its speed is not measured yet.";
@@ -33,15 +33,14 @@ std::string pool_line(const PoolResult& pool) {
 std::string_view pool_cause(const PoolResult& pool) {
     switch (pool.reason) {
         case PoolReason::cheapest:
-            return pool.price ? "that is the cheapest mix" : "no earlier pool has room";
+            return pool.price ? "that is the cheapest mix" : "pools are filled in the order of their list";
         case PoolReason::not_needed: return "other pools carry the load";
-        case PoolReason::fallback: return "it stands in for replicas that have not come";
-        case PoolReason::unavailable: return "it is wanted, and is asked until its replicas come";
-        case PoolReason::leaving: return "they stay until their replacements are ready";
+        case PoolReason::fallback: return "it stands in for replicas that have not started";
+        case PoolReason::unavailable: return "its replicas stay requested until they can start";
+        case PoolReason::leaving: return "its replicas stay until their replacements are ready";
         case PoolReason::bridge: return "it starts sooner than the replicas that will carry the load";
-        case PoolReason::loss_cover: return "it covers the next loss of another pool";
-        case PoolReason::loss_limit:
-            return "the error budget allows no more load in a pool that loses replicas";
+        case PoolReason::loss_cover: return "it keeps spare capacity in case another pool loses replicas";
+        case PoolReason::loss_limit: return "it loses replicas too often to take more load";
         case PoolReason::probe: return "its speed and start-up time are being measured";
         case PoolReason::minimum: return "that is its minimum";
         case PoolReason::maximum: return "that is its maximum";
@@ -59,7 +58,7 @@ std::vector<std::string> pool_lines(const Stages& s) {
         price += pool.price.value_or(0.0) * static_cast<double>(paid.count());
     }
     std::string mix = "Mix: " + pluralized(s.limit.replicas.count(), "replica") + " in all";
-    if (s.pools.front().price) mix += ", for " + brief(price) + " an hour";
+    if (s.pools.front().price) mix += ", at a cost of " + brief(price) + " an hour";
     mix += s.reference_pool.empty() ? "."
                                     : ". The stages above count replicas of pool " + s.reference_pool + ".";
     std::vector<std::string> lines{mix};
@@ -71,7 +70,7 @@ std::string pool_detail(const Stages& s) {
     std::string out;
     for (const PoolResult& pool : s.pools) {
         if (pool.replicas != pool.ready)
-            out += (out.empty() ? "" : ", ") + pool.name + " " + std::string{to_string(pool.reason)};
+            out += (out.empty() ? "" : "; ") + pool.name + ": " + std::string{pool_cause(pool)};
     }
     return out.empty() ? "replicas that had not started are cancelled" : out;
 }
@@ -82,8 +81,8 @@ std::vector<std::string> pool_findings(const Stages& s) {
         findings.push_back("Workers without a pool: " + std::to_string(s.without_pool.count()) +
                            ". They are not scaled, and their GPUs count against the budget.");
     if (s.in_two_pools > Replicas{0})
-        findings.push_back("Workers that two pools claim: " + std::to_string(s.in_two_pools.count()) +
-                           ". Each counts in the first; give the pools separate targets.");
+        findings.push_back("Workers that match two pools: " + std::to_string(s.in_two_pools.count()) +
+                           ". Each is counted in the first pool; give the pools separate targets.");
     return findings;
 }
 

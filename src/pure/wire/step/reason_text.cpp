@@ -1,5 +1,7 @@
 #include "wire/step/reason_text.hpp"
 
+#include <algorithm>
+
 #include "core/plural.hpp"
 
 namespace dynaplan::wire {
@@ -9,13 +11,53 @@ namespace {
 std::string_view safety_cause(SafetyLimit limit) {
     switch (limit) {
         case SafetyLimit::serving_replicas:
-            return "the proposal would remove a serving replica that the present load needs";
+            return "scaling down would remove a serving replica that the current load needs";
         case SafetyLimit::not_zero:
-            return "requests arrive, and the proposal would leave no replica although one can start";
+            return "requests are arriving, and no replica would be left to serve them";
         case SafetyLimit::growth: break;
     }
-    return "the proposal exceeds twice the need of the highest load in 30 hours, plus 3, and earlier growth "
-           "has not raised the work served";
+    return "more replicas would far exceed what any recent load needed, and earlier scale-ups did not raise "
+           "throughput";
+}
+
+// The reasons that the default policy words differently from the classic one.
+ReasonText default_policy_text(Reason reason) {
+    using enum Reason;
+    switch (reason) {
+        case insufficient_data:
+        case model_not_ready:
+            return {"the capacity of a replica is not measured yet", "the engines have served more requests"};
+        case scale_down_refused_consolidation:
+            return {"fewer replicas could not handle the load",
+                    "the load falls further, with no queues or missed targets"};
+        case minimum_applied: return {"the minimum replica count applies"};
+        case maximum_applied:
+            return {"the maximum replica count is reached", "the load falls or you raise the maximum"};
+        case schedule_applied: return {"a schedule requires this count", "the scheduled period is over"};
+        case floor_applied:
+        case scale: return {"the traffic forecast requires this count"};
+        case disabled: return {"load scaling is disabled"};
+        case step_capped: return {"the scaling rate is limited", "the next step is allowed"};
+        case budget_capped: return {"the GPU budget is exhausted", "the load falls or you raise the budget"};
+        case sla_unreachable:
+            return {"even an idle replica misses a latency target",
+                    "you raise the target or use a faster engine"};
+        case wake_unavailable:
+            return {
+                "Dynaplan could not see new requests at zero replicas; if something else wakes the fleet, "
+                "set policy.scale_to_zero to always"};
+        case engines_stuck:
+            return {"some engines have requests but make no progress", "they recover or are restarted", true};
+        case gpu_budget_guard_hold:
+            return {"the GPU count must stay between min_gpu_budget and max_gpu_budget",
+                    "the load changes or you widen that range"};
+        case gpu_budget_reconcile: return {"the GPU count is not between min_gpu_budget and max_gpu_budget"};
+        case power_budget_clamped:
+            return {"the power budget is exhausted", "the load falls or you raise total_gpu_power_limit"};
+        case power_rebalance_staged:
+            return {"the other role must scale down first to free power", "it has done so"};
+        default: return reason_text(reason);
+    }
 }
 
 }  // namespace
@@ -37,14 +79,14 @@ ReasonText reason_text(Reason reason) {
         case minimum_applied: return {"the minimum applies"};
         case maximum_applied: return {"the role is at its maximum replica count", bounds};
         case schedule_applied: return {"a schedule asks for them", "its range is over"};
-        case pool_fallback: return {"replicas of one pool do not come, so another pool stands in"};
-        case pool_change: return {"the mix of pools changes"};
-        case pools_unavailable:
-            return {"no pool has the replicas that are needed", "one of them starts", true};
+        case pool_fallback: return {"one pool cannot start replicas, so another pool stands in"};
+        case pool_change: return {"replicas are moving between pools"};
+        case pools_unavailable: return {"no pool can start the missing replicas", "one of them starts", true};
         case safety_limit: return {"a safety limit changed the decision"};
         case workload_missing: return {"the workload is not found", "it is created again", true};
         case last_load_applied:
-            return {"the load that was last measured needs them", "the new replicas have measured the load"};
+            return {"the model is restarting at its last measured load",
+                    "the new replicas have measured the load"};
         case step_capped: return {"the step size is limited", "the next step is due"};
         case budget_capped: return {"the GPU budget is exhausted", bounds};
         case sla_unreachable: return {"more replicas cannot meet the target", "an idle replica meets it"};
@@ -86,22 +128,71 @@ ReasonText reason_text(Reason reason) {
 
 ReasonText reason_text(Reason reason, const Stages& stages) {
     if (reason == Reason::safety_limit && stages.safety) return {safety_cause(stages.safety->limit)};
-    if (!stages.trial || reason != stages.recommend.reason) return reason_text(reason);
+    if (!stages.trial || reason != stages.recommend.reason) return default_policy_text(reason);
     if (reason == Reason::scaling_in_progress)
-        return {"a trial has no verdict yet", "its replicas are ready and the load has spread"};
+        return {"it is too early to tell whether the extra replicas help",
+                "they are ready and have taken their share of the load"};
     if (stages.trial->replicas > Replicas{0} && reason == order_reason(stages.trial->symptom))
-        return {"a trial tests whether more replicas help"};
-    return reason_text(reason);
+        return {"Dynaplan is testing whether more replicas help"};
+    return default_policy_text(reason);
 }
 
-std::string safety_finding(const SafetyResult& safety, Replicas decided) {
+ReasonText hold_text(Reason reason, const RoleWhy& why) {
+    return why.stages ? default_policy_text(reason) : reason_text(reason);
+}
+
+std::string hold_effect(Reason hold, bool scaling) {
+    switch (hold) {
+        case Reason::engines_missing:
+        case Reason::engines_stuck:
+        case Reason::traffic_unknown: return "Scale-down is blocked";
+        case Reason::budget_capped:
+        case Reason::maximum_applied:
+        case Reason::pools_unavailable:
+        case Reason::growth_ineffective:
+        case Reason::sla_unreachable:
+        case Reason::power_budget_clamped:
+        case Reason::power_budget_scale_up_suppressed: return "Scale-up is limited";
+        case Reason::decision_pending: return scaling ? "Further scaling is on hold" : "Scaling is on hold";
+        default: return "Scaling is on hold";
+    }
+}
+
+Reason unchanged_reason(const RoleWhy& why) {
+    const Replicas count = why.expected.value_or(why.ready);
+    // At the minimum, the end of the window changes nothing.
+    if (why.minimum == count && why.load_desired && *why.load_desired < count) return Reason::minimum_applied;
+    const bool by_load = why.load_reason && *why.load_reason != Reason::disabled;
+    return why.held.value_or(by_load ? *why.load_reason : why.throughput_reason.value_or(Reason::no_change));
+}
+
+std::vector<Reason> stated_reasons(Role role, const DiagnosticsReport& report) {
+    std::vector<Reason> reasons;
+    const std::optional<RoleWhy>& why = report.why.role[role];
+    if (!why) return reasons;
+    const auto add = [&reasons](Reason reason) {
+        if (std::ranges::count(reasons, reason) == 0) reasons.push_back(reason);
+    };
+    for (const Hold& hold : report.holds) {
+        if (hold.role == role) add(hold.reason);
+    }
+    const Replicas count = why->expected.value_or(why->ready);
+    const Replicas target = report.recommended[role].value_or(count);
+    if (target == count) add(unchanged_reason(*why));
+    if (target != count) add(target > count ? Reason::scale_up : Reason::scale_down);
+    if (why->best_reachable) add(Reason::sla_unreachable);
+    if (why->stages && why->stages->safety) add(Reason::safety_limit);
+    if (why->stages && !why->stages->baselines.empty()) add(Reason::growth_ineffective);
+    return reasons;
+}
+
+std::string safety_change(const SafetyResult& safety, Replicas decided) {
     const std::string proposed = pluralized(safety.proposed.count(), "replica");
     // With pools, a limit can move replicas and keep their sum.
     const std::string change = decided == safety.proposed
                                    ? "the pools of the proposed " + proposed
                                    : "the proposed " + proposed + " to " + std::to_string(decided.count());
-    return "The safety limit " + std::string{to_string(safety.limit)} + " changed " + change + ", because " +
-           std::string{safety_cause(safety.limit)} + ".";
+    return "changed " + change + ", because " + std::string{safety_cause(safety.limit)} + ".";
 }
 
 }  // namespace dynaplan::wire

@@ -9,12 +9,12 @@ namespace dynaplan::wire {
 
 namespace {
 
-// Completes "The likely limit is".
+// Completes "The likely cause is".
 std::string likely_limit(Symptom symptom) {
     switch (symptom) {
         case Symptom::rejections:
-            return "a quota, or a limit of the whole router or gateway. Limits must be per replica, which in "
-                   "Envoy is per_host_thresholds";
+            return "a quota, or a limit of the whole router or gateway. Set limits per replica instead, such "
+                   "as per_host_thresholds in Envoy";
         case Symptom::queue: return "a limit of the whole router, a stuck gauge, or the other role's maximum";
         case Symptom::late_requests:
             return "a wait outside the engines such as fetching media, slow clients, or a router that "
@@ -27,7 +27,7 @@ std::string likely_limit(Symptom symptom) {
 }
 
 std::string next_trial_sentence(TimePoint retry_at, std::optional<TimePoint> now) {
-    return " The wait for the next trial ends when the symptom gets clearly worse" +
+    return " Dynaplan will try more replicas again if this gets clearly worse" +
            (now ? ", or " + in_about(retry_at, *now) : "") + ".";
 }
 
@@ -41,7 +41,7 @@ std::string_view symptom_noun(Symptom symptom) {
         case Symptom::saturation: return "saturation";
         case Symptom::traffic_count: break;
     }
-    return "the excess traffic count";
+    return "traffic that does not reach the engines";
 }
 
 std::string symptom_clause(Symptom symptom, double level) {
@@ -60,9 +60,9 @@ std::string symptom_clause(Symptom symptom, double level) {
 std::string trial_clause(const TrialResult& trial) {
     const std::string symptom = symptom_clause(trial.symptom, trial.level);
     const auto count = trial.replicas.count();
-    if (count == 0) return symptom + ", and the trial has no replicas above the need";
-    return symptom + ", so " + pluralized(count, "replica") + " above the need " +
-           (count == 1 ? "is" : "are") + " on trial";
+    if (count == 0) return symptom + ", and Dynaplan is testing whether the replicas already requested help";
+    return symptom + ", so Dynaplan is testing whether " + pluralized(count, "extra replica") +
+           (count == 1 ? " helps" : " help");
 }
 
 std::string trial_sentence(const TrialResult& trial) { return "Trial: " + trial_clause(trial) + "."; }
@@ -85,8 +85,8 @@ std::string baseline_finding(const BaselineResult& baseline, std::optional<TimeP
     const bool by_prompts = baseline.symptom == Symptom::late_requests &&
                             demand.long_prompt_share >= baseline.level / late_per_long_prompt;
     const std::string limit = by_prompts ? "the time that long prompts take" : likely_limit(baseline.symptom);
-    return "Scaling does not help (growth_ineffective): " + symptom_clause(baseline.symptom, baseline.level) +
-           ", and more replicas did not cure this. The likely limit is " + limit + "." +
+    return "Scaling does not help: " + symptom_clause(baseline.symptom, baseline.level) +
+           ", and more replicas did not change this. The likely cause is " + limit + "." +
            next_trial_sentence(baseline.retry_at, now);
 }
 
@@ -98,8 +98,7 @@ std::string baselines_conclusion(std::span<const BaselineResult> baselines, std:
         symptoms.append(symptoms.empty() ? "" : " and ").append(symptom_noun(baseline.symptom));
         retry_at = std::min(retry_at, baseline.retry_at);
     }
-    return " Scaling does not help against " + symptoms + " (growth_ineffective)." +
-           next_trial_sentence(retry_at, now);
+    return " Scaling does not help with " + symptoms + "." + next_trial_sentence(retry_at, now);
 }
 
 }  // namespace dynaplan::wire

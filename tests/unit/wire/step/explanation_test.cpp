@@ -76,9 +76,9 @@ TEST_CASE("explanation: each stage has a sentence and a JSON member") {
         "Capacity: a replica is limited by the ITL target to 4 requests/s, planned utilization is 80%, so "
         "the "
         "forecast needs 5.63 replicas; "
-        "estimated SLO attainment over about 10 minutes is 99%. Recommend: 6 replicas (scale_up). Stabilize: "
+        "estimated SLO attainment over about 10 minutes is 99%. Recommend: 6 replicas. Stabilize: "
         "6 replicas. Hold: 6 "
-        "replicas. Limit: 5 replicas, because the GPU budget is exhausted (budget_capped). Engine 7 (rank 1) "
+        "replicas. Limit: 5 replicas, because the GPU budget is exhausted. Engine 7 (rank 1) "
         "is overloaded while most others are not. Engine 8 (rank 0) is much slower than the others.");
     std::string json;
     wire::append_explanation_json(json, at_seconds(5.0), report);
@@ -107,7 +107,13 @@ TEST_CASE("explanation: a hold names its deadline only if it ends then") {
         return wire::conclusion_of(Role::decode, report, {false, at_seconds(25.0)});
     };
     CHECK(conclusion(Reason::decision_pending).ends_with("the scheduler answers, or in about 40 s."));
-    CHECK(conclusion(Reason::budget_capped).ends_with("This ends when the load or the bounds change."));
+    CHECK(conclusion(Reason::budget_capped) ==
+          "Scale-up is limited, because the GPU budget is exhausted (budget_capped). This ends when the load "
+          "or the bounds change.");
+    report.why.role.decode->stages.emplace();
+    CHECK(conclusion(Reason::budget_capped) ==
+          "Scale-up is limited, because the GPU budget is exhausted. This ends when the load falls or you "
+          "raise the budget.");
 }
 
 TEST_CASE("explanation: the detail of a change gives its cause") {
@@ -125,16 +131,16 @@ TEST_CASE("explanation: the detail of a change gives its cause") {
     s.demand = {DemandBasis::measured, 2.5, 3.0};
     s.capacity.utilization = 0.8;
     s.recommend = s.limit = {Replicas{4}, Reason::scale_up};
-    CHECK(detail(4) == "forecast load 3 at 80% utilization");
+    CHECK(detail(4) == "forecast load of 3 replicas, at 80% utilization");
     s.recommend.reason = Reason::backlog;
     CHECK(detail(4) == "requests are queued");
     s.recommend.reason = Reason::latency_breach;
     s.breach = EngineBreach{BreachKind::ttft, 2500.0, 2000.0};
-    CHECK(detail(4) == "TTFT behind the queue 2500 > 2000 ms");
+    CHECK(detail(4) == "one engine has an expected TTFT of 2500 ms, above the limit of 2000 ms");
     s.breach = EngineBreach{BreachKind::itl, 20.0125, 20.0};
-    CHECK(detail(4) == "ITL of recent passes 20.0125 > 20 ms");
+    CHECK(detail(4) == "one engine has an ITL of 20.0125 ms, above the limit of 20 ms");
     s.recommend = {Replicas{1}, Reason::scale_down};
     s.limit.reason = Reason::minimum_applied;
     why.clamps = {ClampStage::minimum};
-    CHECK(detail(4) == "the minimum applies [minimum]");
+    CHECK(detail(4) == "the minimum replica count applies [minimum]");
 }

@@ -4,12 +4,14 @@
 #include <array>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
 #include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
 #include "wire/step/json_effect_reader.hpp"
+#include "wire/step/reason_text.hpp"
 
 namespace dynaplan::wire {
 
@@ -44,6 +46,17 @@ struct SteadyRole {
     [[nodiscard]] doctest::String conclusion() const {
         return conclusion_of(Role::decode, report, {false, now}).c_str();
     }
+    [[nodiscard]] bool states(const std::vector<Reason>& reasons) const {
+        return stated_reasons(Role::decode, report) == reasons;
+    }
+    // A code such as "paused" is also an English word, so it counts only in parentheses.
+    [[nodiscard]] bool shows_code(std::string_view name) const {
+        const std::string code{name};
+        const std::string all = explanation_of(Role::decode, report, now) +
+                                conclusion_of(Role::decode, report, {false, now}) +
+                                change_detail(Role::decode, why, Replicas{9});
+        return all.find(code.find('_') == std::string::npos ? "(" + code + ")" : code) != std::string::npos;
+    }
     [[nodiscard]] std::string json() const {
         std::string line;
         append_effect_json(line, Effect{now, report});
@@ -58,6 +71,35 @@ Stages stages_read_from(const std::string& line) {
 }
 
 }  // namespace
+
+TEST_CASE_FIXTURE(SteadyRole, "reasons: programs get the code, and no sentence contains it") {
+    for (int i = 0; i < reason_count; ++i) {
+        const auto reason = static_cast<Reason>(i);
+        const std::string code{to_string(reason)};
+        CAPTURE(code);
+        recommend(5, reason);
+        why.held = reason;
+        report.holds.clear();
+        CHECK_FALSE(shows_code(code));
+        CHECK(states({reason}));
+        report.holds = {{Role::decode, reason, at_seconds(90.0), at_seconds(700.0)}};
+        CHECK_FALSE(shows_code(code));
+        CHECK(states({reason}));
+    }
+    fail_trial();
+    CHECK_FALSE(shows_code("growth_ineffective"));
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "reasons: no sentence contains the code of a pool's reason") {
+    PoolResult& pool = stages.pools.emplace_back();
+    pool.name = "spot";
+    pool.replicas = Replicas{5};
+    for (int i = 0; i <= static_cast<int>(PoolReason::too_slow); ++i) {
+        pool.reason = static_cast<PoolReason>(i);
+        CHECK(text() == Contains("Pool spot: 5 replicas (0 ready), because "));
+        CHECK_FALSE(shows_code(to_string(pool.reason)));
+    }
+}
 
 TEST_CASE_FIXTURE(SteadyRole, "margins: the forecast error and the gain explain the margin") {
     stages.demand.margin = 0.7;
@@ -79,16 +121,16 @@ TEST_CASE_FIXTURE(SteadyRole, "safety limits: the explanation has the proposal, 
     why.load_reason = Reason::safety_limit;
     report.recommended.decode.reset();
     CHECK(conclusion() ==
-          "Keeping 5 replicas, because the proposal would remove a serving replica that the present load "
-          "needs (safety_limit).");
-    CHECK(text() ==
-          Contains("The safety limit serving_replicas changed the proposed 3 replicas to 5, because"));
+          "Keeping 5 replicas, because scaling down would remove a serving replica that the current load "
+          "needs.");
+    CHECK(states({Reason::safety_limit}));
+    CHECK(text() == Contains("A safety limit changed the proposed 3 replicas to 5, because scaling down"));
     stages.safety = SafetyResult{SafetyLimit::not_zero, Replicas{5}};
     CHECK(text() ==
-          Contains("not_zero changed the pools of the proposed 5 replicas, because requests arrive"));
+          Contains("limit changed the pools of the proposed 5 replicas, because requests are arriving"));
     stages.safety = SafetyResult{SafetyLimit::growth, Replicas{40}};
-    CHECK(text() == Contains("Limit: 5 replicas, because the proposal exceeds twice the need"));
-    CHECK(change_detail(Role::decode, why, Replicas{9}) == "safety limit growth");
+    CHECK(text() == Contains("Limit: 5 replicas, because more replicas would far exceed"));
+    CHECK(change_detail(Role::decode, why, Replicas{9}).starts_with("more replicas would far exceed"));
     CHECK(json().find(R"("safety":{"limit":"growth","proposed":40})") != std::string::npos);
     const SafetyResult read = stages_read_from(json()).safety.value_or(SafetyResult{});
     CHECK(read.limit == SafetyLimit::growth);
@@ -135,28 +177,29 @@ TEST_CASE_FIXTURE(SteadyRole, "trials: the order names its symptom and its size"
     for (const auto& [trial, reason] : trials) {
         stages.trial = trial;
         recommend(8, reason);
-        const std::string clause =
-            symptom_clause(trial.symptom, trial.level) + ", so 3 replicas above the need are on trial";
+        const std::string clause = symptom_clause(trial.symptom, trial.level) +
+                                   ", so Dynaplan is testing whether 3 extra replicas help";
         const std::string lines =
             "Trial: " + clause +
-            ". Recommend: 8 replicas, because a trial tests whether more replicas help (" +
-            std::string{to_string(reason)} + "). Stabilize";
+            ". Recommend: 8 replicas, because Dynaplan is testing whether more replicas help. Stabilize";
         CHECK(text() == Contains(lines.c_str()));
+        CHECK(stages_read_from(json()).recommend.reason == reason);
         CHECK(change_detail(Role::decode, why, Replicas{8}) == clause);
     }
     CHECK(trial_clause({Symptom::queue, 1.0, Replicas{1}}) ==
-          "1 request waits in front of the engines, so 1 replica above the need is on trial");
+          "1 request waits in front of the engines, so Dynaplan is testing whether 1 extra replica helps");
 }
 
 TEST_CASE_FIXTURE(SteadyRole,
                   "trials: the wait for the verdict has an end, and other causes keep their words") {
     stages.trial = TrialResult{Symptom::late_requests, 0.1, Replicas{0}};
     recommend(5, Reason::scaling_in_progress);
-    CHECK(text() ==
-          Contains("Trial: 10% of the served requests are late, and the trial has no replicas above"));
+    CHECK(text() == Contains("Trial: 10% of the served requests are late, and Dynaplan is testing whether "
+                             "the replicas already requested help"));
     CHECK(conclusion() ==
-          "Keeping 5 replicas, because a trial has no verdict yet (scaling_in_progress). This ends when its "
-          "replicas are ready and the load has spread.");
+          "Keeping 5 replicas, because it is too early to tell whether the extra replicas help. This ends "
+          "when they are ready and have taken their share of the load.");
+    CHECK(states({Reason::scaling_in_progress}));
     recommend(6, Reason::latency_breach);
     CHECK(text() == Contains("6 replicas, because engines miss a latency target"));
 }
@@ -165,16 +208,17 @@ TEST_CASE_FIXTURE(SteadyRole, "baselines: the text names the likely limit and th
     fail_trial();
     why.held = Reason::growth_ineffective;
     CHECK(std::string{text().c_str()}.ends_with(
-        "Limit: 5 replicas. Scaling does not help (growth_ineffective): 2% of the requests are rejected, and "
+        "Limit: 5 replicas. Scaling does not help: 2% of the requests are rejected, and "
         "more "
-        "replicas did not cure this. The likely limit is a quota, or a limit of the whole router or gateway. "
-        "Limits must be per replica, which in Envoy is per_host_thresholds. The wait for the next trial ends "
-        "when the symptom gets clearly worse, or in about 600 s."));
+        "replicas did not change this. The likely cause is a quota, or a limit of the whole router or "
+        "gateway. "
+        "Set limits per replica instead, such as per_host_thresholds in Envoy. Dynaplan will try more "
+        "replicas again if this gets clearly worse, or in about 600 s."));
     stages.baselines.push_back({Symptom::queue, 12.0, at_seconds(400.0)});
     CHECK(stage_findings(stages, now).size() == 2);
     CHECK(conclusion() ==
-          "Keeping 5 replicas. Scaling does not help against rejections and the queue (growth_ineffective). "
-          "The wait for the next trial ends when the symptom gets clearly worse, or in about 300 s.");
+          "Keeping 5 replicas. Scaling does not help with rejections and the queue. "
+          "Dynaplan will try more replicas again if this gets clearly worse, or in about 300 s.");
     for (const auto& [symptom, limit] :
          {std::pair{Symptom::queue, "stuck gauge"}, std::pair{Symptom::late_requests, "slow clients"},
           std::pair{Symptom::saturation, "fixed concurrency"},
@@ -185,12 +229,13 @@ TEST_CASE_FIXTURE(SteadyRole, "baselines: the text names the likely limit and th
 TEST_CASE_FIXTURE(SteadyRole, "baselines: their hold hides neither a change nor another wait") {
     fail_trial();
     recommend(7, Reason::scale_up);
-    CHECK(conclusion() == Contains("Scaling from 5 to 7 replicas. Scaling does not help against rejections"));
+    CHECK(conclusion() == Contains("Scaling from 5 to 7 replicas. Scaling does not help with rejections"));
     recommend(5, Reason::scale_down_stabilizing);
     stages.recommend = {Replicas{3}, Reason::scale_down};
-    CHECK(conclusion() == Contains("(scale_down_stabilizing). This ends when the load has stayed low"));
+    CHECK(conclusion() == Contains("window has not elapsed. This ends when the load has stayed low"));
+    CHECK(states({Reason::growth_ineffective, Reason::scale_down_stabilizing}));
     for (const std::string& line : stage_lines(Role::decode, report))
-        CHECK(line.find("Held") == std::string::npos);
+        CHECK(line.find("Scale-up is limited") == std::string::npos);
 }
 
 TEST_CASE_FIXTURE(SteadyRole,
@@ -198,15 +243,16 @@ TEST_CASE_FIXTURE(SteadyRole,
     stages.capacity.gain = 2.0;
     Tuning& tuning = stages.tuning.emplace(
         Tuning{ForecastKind::period, 0.08, Seconds{600.0}, Replicas{3}, Seconds{252'000.0}, 0.992, 5.7});
-    CHECK(
-        text() ==
-        Contains("Tuning: the highest load of 10 minutes with its period, plus 8%, and at least 3 replicas. "
-                 "Over about 70 hours, that would have attained 99.2% on 5.7 replicas. Capacity"));
+    CHECK(text() ==
+          Contains(
+              "Tuning: Dynaplan plans for the highest load of the last 10 minutes, adjusted for its "
+              "recurring pattern, plus 8%, and keeps at least 3 replicas. Over the last 70 hours, this would "
+              "have met the targets for 99.2% of the requests with an average of 5.7 replicas. Capacity"));
     CHECK_FALSE(text() == Contains("gain"));
     tuning.attainment = 0.9899;
     tuning.reaches_setting = false;
-    CHECK(text() ==
-          Contains("98.9% on 5.7 replicas. No other tuning would have reached slo_attainment either."));
+    CHECK(text() == Contains("98.9% of the requests with an average of 5.7 replicas. No other tuning would "
+                             "have reached slo_attainment either."));
     tuning.replicas_to_reach = 9.1;
     CHECK(text() == Contains("Reaching slo_attainment would have taken 9.1 replicas."));
     const Tuning read = stages_read_from(json()).tuning.value();
