@@ -86,7 +86,7 @@ def isolated(command: str, url: str = "") -> str:
     """Makes `serve` listen on a free port, and points clients at `url`."""
     command = re.sub(r" --set http\.listen=\S+| --url \S+", "", PROGRAM.sub("dynaplan ", command))
     command = command.replace("dynaplan serve", "dynaplan serve --set http.listen=127.0.0.1:0")
-    return re.sub(r"dynaplan (control|usage|decisions \w+)", rf"\g<0> --url {url}", command)
+    return re.sub(r"dynaplan (control|status|usage|decisions \w+)", rf"\g<0> --url {url}", command)
 
 
 def until(condition, describe):
