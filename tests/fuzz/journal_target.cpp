@@ -106,7 +106,8 @@ Told told_of(std::string_view bytes, bool fresh_events) {
         if (item->offset < offset || item->offset > bytes.size() || reader->offset() > bytes.size())
             told.problem = "an offset that goes back, or beyond the end";
         offset = item->offset;
-        if (!inside(item->text, bytes) && item->kind != JournalItemKind::torn_tail)
+        const bool from_block = header.compressed && item->kind == JournalItemKind::effect;
+        if (!inside(item->text, bytes) && !from_block && item->kind != JournalItemKind::torn_tail)
             told.problem = "a text that is not a part of the segment";
         if (!inside(item->planner_state, bytes) || !inside(item->coordinator_state, bytes))
             told.problem = "a state that is not a part of the segment";

@@ -73,7 +73,12 @@ def put_journals():
     put("journal", "note_at_no_time", start + journal_record(6, seconds(float("inf")) + b"\x02" + varint(0)))
     put("journal", "checkpoint_at_no_time", header(b"{}") + journal_record(1, seconds(float("-inf")) + varint(0)))
     put("journal", "report_as_a_line", start + journal_record(4, b'{"t":5,"event":"fpm","role":"decode","fpm":{"worker_id":"7"}}'))
-    put("journal", "version_of_a_later_day", header(b"{}")[:8] + b"\x02\x00" + header(b"{}")[10:])
+    put("journal", "version_of_a_later_day", header(b"{}")[:8] + b"\x03\x00" + header(b"{}")[10:])
+    lines = b'\x04{"t":5,"event":"tick"}\n\x05{"t":5,"effect":"wake_at","at":10}\n'
+    for name, level, content in (("blocks", 6, lines), ("stored_blocks", 0, lines), ("block_too_large", 6, lines * 20000)):
+        stream = zlib.compressobj(level, wbits=-15)
+        first, second = (journal_record(7, (stream.compress(content) + stream.flush(zlib.Z_SYNC_FLUSH))[:-4]) for _ in range(2))
+        put("journal", name, start[:8] + b"\x02\x00" + start[10:] + first + engine + report + second)
     put("journal", "claims_a_long_body", start + b"\xd7\x4a" + bytes(4) + b"\x04" + b"\xff" * 9 + b"\x01")
 
 

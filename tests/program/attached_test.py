@@ -13,6 +13,7 @@ sys.argv = sys.argv[:1]
 
 import case_runner  # noqa: E402
 from dynamo_records import broker, broker_key, card, card_key, channel, channel_key, file_name  # noqa: E402
+from journal_text import journal_text  # noqa: E402
 from live_programs import LiveCase, Program, until  # noqa: E402
 from live_servers import Etcd, Nats, ZmqBroker, need  # noqa: E402
 
@@ -96,7 +97,7 @@ class Attached(LiveCase):
         self.assertEqual(state["discovery"]["workers"], {"decode": 1})
         self.assertGreater(planner.metric('dynaplan_fpm_refused_total{reason="unknown_worker"}'), 0)
         self.assertEqual(planner.stop(), 0)
-        journal = "".join(path.read_bytes().decode(errors="replace") for path in (self.folder / "journal").iterdir())
+        journal = journal_text(self.folder / "journal")
         self.assertRegex(journal, rf'engine_joined","role":"decode","worker_id":"{first}","dp_rank":0,"capabilities":."max_kv_tokens":500000')
         self.replays()
 

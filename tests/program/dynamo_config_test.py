@@ -22,6 +22,7 @@ sys.argv = sys.argv[:1]
 
 import case_runner  # noqa: E402
 from dynamo_records import card, card_key, channel, channel_key  # noqa: E402
+from journal_text import segment_bytes  # noqa: E402
 from live_programs import BOUND_S, LiveCase, Program, until  # noqa: E402
 from live_servers import Etcd, need  # noqa: E402
 
@@ -212,7 +213,7 @@ class DynamoConfig(LiveCase):
                 planner.err.until("traffic: unknown: .*401")
                 self.assertEqual(planner.stop(), 0)
                 segment = max((self.folder / "journal").glob("*.journal"))
-                recorded = planner.err.text + segment.read_text("utf-8", errors="replace")
+                recorded = planner.err.text + segment_bytes(segment).decode(errors="replace")
                 self.assertIn("X-Scope-OrgID", recorded)
                 self.assertEqual([secret for secret in ("sésame", login, "team-a") if secret in recorded], [])
                 self.command("replay", str(segment))

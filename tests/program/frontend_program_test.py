@@ -19,6 +19,7 @@ sys.argv = sys.argv[:1]
 
 import case_runner  # noqa: E402
 from dynamo_records import card, card_key, channel, channel_key, file_name  # noqa: E402
+from journal_text import journal_text  # noqa: E402
 from live_programs import Planner, Program, until  # noqa: E402
 from live_servers import Prometheus, need  # noqa: E402
 from query_proxy import QueryProxy  # noqa: E402
@@ -82,7 +83,7 @@ class FrontendEvents(unittest.TestCase):
         return planner
 
     def events(self, kind: str) -> list[dict[str, Any]]:
-        text = "".join(path.read_text("latin-1") for path in sorted((self.folder / "journal").glob("*.journal")))
+        text = journal_text(self.folder / "journal")
         return [json.loads(line) for line in re.findall(rf'{{"t":[^,]+,"event":"{kind}"(?:[^{{}}]|{{[^{{}}]*}})*}}', text)]
 
     def wait_for(self, planner: Planner, state: str, frontends: int) -> dict[str, Any]:

@@ -24,6 +24,7 @@ sys.dont_write_bytecode = True
 import case_runner  # noqa: E402
 from fake_vllm import FakeVllm  # noqa: E402
 from haproxy import HAProxy, find_haproxy  # noqa: E402
+from journal_text import journal_text  # noqa: E402
 from live_programs import BOUND_S, Planner, Program, until  # noqa: E402
 from live_servers import Prometheus, need  # noqa: E402
 from query_proxy import QueryProxy  # noqa: E402
@@ -124,7 +125,7 @@ class GatewayCase(unittest.TestCase):
         return planner
 
     def events(self):
-        text = "".join(path.read_text("latin-1") for path in sorted((self.folder / "journal").glob("*.journal")))
+        text = journal_text(self.folder / "journal")
         return [json.loads(line) for line in re.findall(r'{"t":[^,]+,"event":"unserved"[^{}]*}', text) if "can_wake" in line]
 
     def wait_event(self, **fields):

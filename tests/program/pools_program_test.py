@@ -12,6 +12,7 @@ from gateway_program_test import PROGRAM, GatewayCase, GatewayPlanner
 import case_runner
 import dynamo_records
 from fake_vllm import FakeVllm
+from journal_text import journal_text
 from live_programs import BOUND_S, until
 from worker_list_test import worker_list
 
@@ -31,7 +32,7 @@ class Pools(GatewayCase):
 
     def joined(self):
         """The engine_joined events of the journal."""
-        journal = b"".join(path.read_bytes() for path in sorted((self.folder / "journal").glob("*.journal"))).decode("latin-1")
+        journal = journal_text(self.folder / "journal")
         matches = re.finditer(r'\{[^{]*"event":"engine_joined"', journal)
         return [json.JSONDecoder().raw_decode(journal, match.start())[0] for match in matches]
 

@@ -17,6 +17,7 @@ sys.path[:0] = [str(ROOT / "tests" / "lint"), str(pathlib.Path(__file__).parent)
 
 import case_runner  # noqa: E402
 from listeners import Client, ListenerCase, system_client  # noqa: E402
+from journal_text import segment_bytes  # noqa: E402
 from live_programs import BOUND_S, until  # noqa: E402
 
 ListenerCase.dynaplan, ListenerCase.recorder = sys.argv[1:3]
@@ -65,7 +66,7 @@ class Case(ListenerCase):
         segments = sorted((self.folder / "journal" / name).glob("*.journal"))
         done = subprocess.run([self.dynaplan, "replay", *segments], capture_output=True, text=True, timeout=BOUND_S)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return b"".join(segment.read_bytes() for segment in segments)
+        return b"".join(map(segment_bytes, segments))
 
 
 class Updates(Case):

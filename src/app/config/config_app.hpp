@@ -263,6 +263,7 @@ struct JournalConfig {
     std::int64_t segment_mb = 256;
     Seconds segment_age{3600.0};
     std::int64_t kept_mb = 4096;
+    bool compress = true;
 };
 
 // The planner that owns the GPUs, for environment global-planner.

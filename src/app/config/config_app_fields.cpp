@@ -318,13 +318,16 @@ std::vector<AppField> service_rows() {
         row<&C::journal, &J::dir>("journal", "dir", {}, "Journal directory. null disables the journal."),
         row<&C::journal, &J::segment_mb>("journal", "segment_mb",
                                          {.unit = "MB", .minimum = 1, .maximum = 1e6},
-                                         "Size at which a segment is rotated."),
+                                         "Uncompressed size at which a segment is rotated."),
         row<&C::journal, &J::segment_age>("journal", "segment_s",
                                           {.unit = "s", .minimum = 1, .maximum = year_s},
                                           "Age at which a segment is rotated."),
         row<&C::journal, &J::kept_mb>(
             "journal", "kept_mb", {.unit = "MB", .minimum = 1, .maximum = 1e9},
             "Maximum total size of the journal. The oldest segments are deleted first."),
+        row<&C::journal, &J::compress>(
+            "journal", "compress", {},
+            "Compress the journal. false writes format 1, which releases up to 0.4.0 read."),
         row<&C::log, &LogConfig::format>("log", "format", {},
                                          "Log format. json writes one object per line with time, level and "
                                          "message, plus the full record for a decision."),

@@ -169,6 +169,7 @@ Result<void> ServeBudget::open_journal() {
     options.folder = *first.share->journal_dir + "/_budget";
     options.segment_bytes = std::uint64_t{16} << mb;
     options.segment_age = first.config.journal.segment_age;
+    options.compress = first.config.journal.compress;
     options.kept_bytes = std::uint64_t{256} << mb;
     options.buffer_bytes = std::size_t{1} << mb;
     options.program_version = std::string{program_version};

@@ -191,6 +191,7 @@ Result<std::unique_ptr<observe::JournalFolder>> open_journal(
     options.folder = *c.dir;
     options.segment_bytes = static_cast<std::uint64_t>(c.segment_mb) << mb;
     options.segment_age = c.segment_age;
+    options.compress = c.compress;
     options.kept_bytes = static_cast<std::uint64_t>(c.kept_mb) << mb;
     // Several deployments report less each, and a buffer becomes memory in its first lap.
     constexpr std::size_t buffer_least = std::size_t{256} << 10U;

@@ -1,5 +1,5 @@
 # The JSON step protocol and the journal; the FPM's forms stand in a list of their own.
-wire_step_src = files('journal/journal_fpm.cpp', 'journal/journal_reader.cpp', 'journal/journal_writer.cpp', 'step/json_effect.cpp', 'step/json_event.cpp',
+wire_step_src = files('journal/journal_blocks.cpp', 'journal/journal_fpm.cpp', 'journal/journal_reader.cpp', 'journal/journal_writer.cpp', 'step/json_effect.cpp', 'step/json_event.cpp',
   'step/json_effect_compare.cpp', 'step/json_fields.cpp', 'base/json_nearest.cpp', 'step/json_scenario.cpp', 'base/json_writer.cpp')
 wire_fpm_src = files('fpm/fpm_admit.cpp', 'fpm/fpm_as_written.cpp', 'fpm/fpm_decode.cpp', 'fpm/fpm_encode.cpp', 'fpm/fpm_error.cpp', 'fpm/fpm_json.cpp',
   'trace/fpm_trace.cpp', 'trace/fpm_trace_path.cpp', 'trace/fpm_trace_reader.cpp', 'base/gzip.cpp', 'base/msgpack_cursor.cpp',

@@ -4,6 +4,7 @@ from harness import graphs
 from harness.case import ClusterCase, eras, slow
 from harness.nodes import LIST_PODS, NodeCase, pool
 from harness.support import until
+from journal_text import journal_text
 
 POOLS = [pool("spot", 1), pool("backup", 9)]
 
@@ -80,7 +81,7 @@ class WorkloadPools(NodeCase):
         self.assertEqual(planner.err.text.count("unschedulable pods cannot be seen"), 1)
         self.wait_workers(planner, list(self.vllm))
         self.assertEqual(planner.stop(), 0)
-        events = "".join(path.read_bytes().decode(errors="replace") for path in (planner.folder / "journal").glob("*.journal"))
+        events = journal_text(planner.folder / "journal")
         for name, limit in (("spot", 64), ("backup", 16)):
             self.assertRegex(events, f'"max_num_seqs":{limit}\\b[^}}]*}},"pool":"{name}"')
 

@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 import routers
 import case_runner
 from engine import Engine
+from journal_text import journal_text
 from live_programs import until
 from routers import Router, RouterPlanner, call
 
@@ -39,7 +40,7 @@ class RouterCase(unittest.TestCase):
         return engine
 
     def total(self, name):
-        text = "".join(path.read_text("latin-1") for path in sorted((self.folder / "journal").glob("*.journal")))
+        text = journal_text(self.folder / "journal")
         return sum(json.loads(line).get(name, 0) for line in re.findall(r'{"t":[^,]+,"event":"unserved"[^{}]*}', text))
 
 

@@ -66,7 +66,8 @@ Result<std::unique_ptr<JournalFolder>> JournalFolder::open(JournalFolderOptions 
     SegmentWriter writer{o.disk, folder, o.kept_bytes, std::move(content->segments)};
     if (!writer.begin(journal->number_, journal->head_of_segment()) && !may_recover(writer.trouble().error))
         return failure(folder + ": " + text_of(writer.trouble()));
-    JournalWorkerOptions w{o.buffer_bytes, o.sync_bytes, o.sync_every, o.segment_age, journal->ask_};
+    JournalWorkerOptions w{o.buffer_bytes, o.sync_bytes,  o.sync_every,
+                           o.segment_age,  journal->ask_, o.compress};
     journal->worker_ = std::make_shared<JournalWorker>(std::move(w), std::move(writer), std::move(*lock));
     try {
         journal->thread_ = std::thread{[worker = journal->worker_] { worker->run(); }};
@@ -84,7 +85,8 @@ std::string JournalFolder::head_of_segment() {
     constexpr std::size_t around = 65'536;
     head.reserve(start.config_json.size() + start.planner_state.size() + start.coordinator_state.size() +
                  around);
-    writer_.append_header(head, {number_, unix_ms(), options_.program_version, std::move(start.config_json)});
+    writer_.append_header(head, {number_, unix_ms(), options_.program_version, std::move(start.config_json),
+                                 options_.compress});
     // Before the checkpoint: from there on effects can be compared again.
     if (dropping_) writer_.append_note(head, start.at, wire::JournalNote::dropped, events_dropped_);
     writer_.append_checkpoint(head, start.at, start.planner_state, start.coordinator_state);

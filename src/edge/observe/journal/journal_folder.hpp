@@ -58,6 +58,7 @@ struct JournalFolderOptions {
     std::size_t buffer_bytes = std::size_t{16} << 20U;
     std::size_t sync_bytes = std::size_t{1} << 20U;  // synced after that many
     std::chrono::milliseconds sync_every{200};       // and that often
+    bool compress = true;
     std::string program_version;
     std::shared_ptr<port::Disk> disk;  // empty: this machine's
     // Called on the loop's thread, also by open().

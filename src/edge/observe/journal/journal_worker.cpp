@@ -104,6 +104,7 @@ bool JournalWorker::due_by_age() const {
 bool JournalWorker::reach(std::unique_ptr<JournalMark> mark) {
     if (mark->begins_segment) {
         begun_ = std::chrono::steady_clock::now();
+        compressor_ = {};
         if (!writer_.begin(mark->number, std::move(mark->head))) return false;
     }
     mark->reached.set_value();
@@ -128,7 +129,9 @@ bool JournalWorker::drain() {
         piece_.resize(std::min(available, piece_bytes));
         piece_.resize(ring_.pop(piece_.data(), piece_.size()));
         taken_ += piece_.size();
-        if (!writer_.append(piece_)) return false;
+        compressed_.clear();
+        if (options_.compress) compressor_.append(compressed_, piece_);
+        if (!writer_.append(options_.compress ? compressed_ : piece_)) return false;
         if (writer_.unsynced() >= options_.sync_bytes && !writer_.sync()) return false;
     }
 }

@@ -23,6 +23,7 @@
 #include <boost/lockfree/spsc_queue.hpp>
 
 #include "observe/journal/segment_writer.hpp"
+#include "wire/journal/journal_blocks.hpp"
 
 namespace dynaplan::observe {
 
@@ -41,6 +42,7 @@ struct JournalWorkerOptions {
     std::chrono::duration<double> segment_age{};
     // Called on the worker's thread, when a new segment is due; may be called again before one came.
     std::function<void()> ask;
+    bool compress = false;
 };
 
 class JournalWorker {
@@ -85,6 +87,8 @@ private:
     std::uint64_t wake_at_ = 0;
     std::uint64_t taken_ = 0;  // the worker's
     std::string piece_;
+    wire::JournalCompressor compressor_;  // of the current segment
+    std::string compressed_;
     bool failing_ = false;
     bool ask_again_ = false;
     std::chrono::steady_clock::time_point begun_;

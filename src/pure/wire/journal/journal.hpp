@@ -22,6 +22,7 @@
 //     4 event       any other event, as its line of the step protocol (json_event.hpp)
 //     5 effect      an effect as its line (json_effect.hpp, scale_to with "proposal"): compared byte for byte
 //     6 note        t f64, note u8, count varint, text (the rest)
+//     7 block       events and effects, compressed (journal_blocks.hpp); only in format 2
 //
 // Effects follow the event that caused them.
 #pragma once
@@ -39,6 +40,7 @@ namespace dynaplan::wire {
 // The first byte is not ASCII and the last four change under any newline conversion, as in PNG.
 inline constexpr std::array<char, 8> journal_magic{'\x8a', 'D', 'P', 'J', '\r', '\n', '\x1a', '\n'};
 inline constexpr std::uint16_t journal_format = 1;
+inline constexpr std::uint16_t journal_format_compressed = 2;
 inline constexpr std::array<unsigned char, 2> journal_sync{0xd7, 0x4a};
 
 struct JournalHeader {
@@ -46,6 +48,7 @@ struct JournalHeader {
     std::int64_t started_unix_ms = 0;  // wall clock at the segment's start; for people, never for decisions
     std::string program_version;
     std::string config_json;  // the effective configuration; the core's fields and everything else
+    bool compressed = false;  // the segment may have blocks
 };
 
 enum class JournalRecordKind : std::uint8_t {
@@ -55,7 +58,12 @@ enum class JournalRecordKind : std::uint8_t {
     event = 4,
     effect = 5,
     note = 6,
+    block = 7,
 };
+
+[[nodiscard]] constexpr bool is_json_line(JournalRecordKind kind) {
+    return kind == JournalRecordKind::event || kind == JournalRecordKind::effect;
+}
 
 enum class JournalNote : std::uint8_t {
     dropped = 1,      // `count` events came before this place and could not be kept; effects before the next

@@ -62,6 +62,7 @@ std::string_view name_of(JournalRecordKind kind) {
         case JournalRecordKind::event: return "event";
         case JournalRecordKind::effect: return "effect";
         case JournalRecordKind::note: return "note";
+        case JournalRecordKind::block: return "block";
     }
     return "?";
 }
@@ -89,9 +90,10 @@ Result<JournalReader> JournalReader::open(std::string_view segment) {
     }
     ByteCursor in{segment.substr(magic.size())};
     const auto format = in.fixed<std::uint16_t>();
-    if (in.ok() && format != journal_format) {
+    if (in.ok() && format != journal_format && format != journal_format_compressed) {
         return failure_at(magic.size(), "unsupported format version " + std::to_string(format) +
-                                            ", expected " + std::to_string(journal_format));
+                                            ", expected " + std::to_string(journal_format) + " or " +
+                                            std::to_string(journal_format_compressed));
     }
     const auto crc = in.fixed<std::uint32_t>();
     const auto length = in.fixed<std::uint32_t>();
@@ -102,6 +104,7 @@ Result<JournalReader> JournalReader::open(std::string_view segment) {
     }
 
     JournalReader reader{segment};
+    reader.header_.compressed = format == journal_format_compressed;
     reader.header_.segment = body.fixed<std::uint64_t>();
     reader.header_.started_unix_ms = static_cast<std::int64_t>(body.fixed<std::uint64_t>());
     reader.header_.program_version = body.take(body.varint());
@@ -179,6 +182,9 @@ Result<bool> JournalReader::read(const Record& record, Event& out, JournalItem& 
             item.count = in.varint();
             item.text = in.rest();
             break;
+        case JournalRecordKind::block:
+            if (header_.compressed) return open_block(record);
+            [[fallthrough]];
         default:
             return failure_at(record.offset,
                               "unknown record kind " + std::to_string(static_cast<unsigned>(record.kind)));
@@ -187,6 +193,27 @@ Result<bool> JournalReader::read(const Record& record, Event& out, JournalItem& 
     if (!in.ok()) return failure_at(record.offset, the_record + " is malformed");
     if (!std::isfinite(seconds_of(item.at))) return failure_at(record.offset, the_record + time_is_none);
     return true;
+}
+
+Result<bool> JournalReader::open_block(const Record& record) {
+    const auto content = decompressor_.content_of(record.body);
+    if (!content) return failure_at(record.offset, content.error().message);
+    block_ = *content;
+    block_offset_ = record.offset;
+    return false;
+}
+
+Result<JournalItem> JournalReader::next_in_block(Event& out) {
+    const auto kind = static_cast<JournalRecordKind>(block_.front());
+    if (!is_json_line(kind))
+        return failure_at(block_offset_, "the compressed block has a line of an unknown kind");
+    const std::size_t end = block_.find('\n');
+    JournalItem item;
+    item.offset = block_offset_;
+    if (const auto taken = read({kind, block_offset_, block_.substr(1, end - 1)}, out, item); !taken)
+        return tl::unexpected{taken.error()};
+    block_.remove_prefix(end + 1);
+    return item;
 }
 
 // Torn or damaged in the middle? That depends on whether anything valid follows.
@@ -220,7 +247,7 @@ Result<JournalItem> JournalReader::bad_record() const {
 }
 
 Result<JournalItem> JournalReader::next(Event& out) {
-    while (position_ != segment_.size()) {
+    while (block_.empty() && position_ != segment_.size()) {
         const Framed framed = frame_at(segment_.substr(position_), segment_.size());
         if (framed.frame != Frame::valid) return bad_record();
         JournalItem item;
@@ -231,6 +258,7 @@ Result<JournalItem> JournalReader::next(Event& out) {
         position_ += framed.size;
         if (*is_item) return item;
     }
+    if (!block_.empty()) return next_in_block(out);
     JournalItem end;
     end.kind = JournalItemKind::end;
     end.offset = position_;

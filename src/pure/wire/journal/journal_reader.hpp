@@ -1,5 +1,6 @@
 // Reads one journal segment (wire/journal/journal.hpp) from memory, record by record and without copying:
-// texts and states are views of the given bytes.
+// texts and states are views of the given bytes. An effect from a compressed block is valid until the next
+// item.
 //
 // Damage. A segment that ends inside a record, or whose last bytes are not a valid record while nothing valid
 // follows them, has a torn tail: the program was killed or the disk was full. That is reported as an item and
@@ -18,6 +19,7 @@
 #include "core/result.hpp"
 #include "core/role.hpp"
 #include "wire/journal/journal.hpp"
+#include "wire/journal/journal_blocks.hpp"
 #include "wire/step/json_event.hpp"
 
 namespace dynaplan::wire {
@@ -33,7 +35,7 @@ enum class JournalItemKind : std::uint8_t {
 
 struct JournalItem {
     JournalItemKind kind{};
-    std::size_t offset = 0;  // of the record, from the segment's first byte
+    std::size_t offset = 0;  // of the record or its block, from the segment's first byte
     TimePoint at{};          // of checkpoint and note; an event has its own, an effect's is in its text
     JournalNote note{};
     std::uint64_t count = 0;
@@ -69,6 +71,8 @@ private:
     Result<bool> read(const Record&, Event& out, JournalItem& item);
     Result<bool> read_engine(std::string_view body, std::size_t offset);
     Result<bool> read_fpm(std::string_view body, std::size_t offset, Event& out);
+    Result<bool> open_block(const Record&);
+    Result<JournalItem> next_in_block(Event& out);
     [[nodiscard]] Result<JournalItem> bad_record() const;
 
     std::string_view segment_;
@@ -76,6 +80,9 @@ private:
     JournalHeader header_;
     std::vector<Engine> engines_;  // by index, as the segment names them
     StepLineParser lines_;
+    JournalDecompressor decompressor_;
+    std::string_view block_;  // the lines that have not been read
+    std::size_t block_offset_ = 0;
 };
 
 }  // namespace dynaplan::wire

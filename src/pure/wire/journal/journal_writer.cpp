@@ -77,7 +77,7 @@ void JournalWriter::append_header(std::string& out, const JournalHeader& header)
     body_ += header.config_json;
 
     out.append(journal_magic.data(), journal_magic.size());
-    put_fixed(out, journal_format);
+    put_fixed(out, header.compressed ? journal_format_compressed : journal_format);
     const std::size_t crc_place = out.size();
     put_fixed(out, std::uint32_t{0});
     put_fixed(out, static_cast<std::uint32_t>(body_.size()));
@@ -135,6 +135,10 @@ void JournalWriter::append_effect(std::string& out, const Effect& effect) {
 
 void JournalWriter::append_line(std::string& out, std::string_view line) {
     append_record(out, JournalRecordKind::effect, {line});
+}
+
+void JournalWriter::append_block(std::string& out, std::string_view compressed) {
+    append_record(out, JournalRecordKind::block, {compressed});
 }
 
 void JournalWriter::append_note(std::string& out, TimePoint at, JournalNote note, std::uint64_t count,

@@ -32,6 +32,7 @@ public:
     void append_line(std::string& out, std::string_view line);
     void append_note(std::string& out, TimePoint, JournalNote, std::uint64_t count,
                      std::string_view text = {});
+    static void append_block(std::string& out, std::string_view compressed);
 
 private:
     struct Engine {

@@ -31,6 +31,25 @@ TEST_CASE("journal folder: what is appended is read back, from a header and a ch
     CHECK(journal->dropped() == 1);
 }
 
+TEST_CASE("journal folder: each segment is read on its own, with and without compression") {
+    for (const bool compress : {true, false}) {
+        Bench b;
+        auto options = b.options();
+        options.compress = compress;
+        auto journal = b.open(std::move(options));
+        const Effect effect{at_seconds(10.0), WakeAt{at_seconds(11.0)}};
+        journal->append_effect(effect);
+        journal->part();
+        REQUIRE(b.loop.run_one());
+        journal->append_effect(effect);
+        CHECK(journal->flush_and_close(long_enough));
+        const std::string second = files_in(b.folder).at(1).path;
+        CHECK(read_segment(second).effects == 1);
+        CHECK(read_segment(second).header.compressed == compress);
+        CHECK((support::bytes_of(second).find("wake_at") == std::string::npos) == compress);
+    }
+}
+
 TEST_CASE("journal folder: flush brings everything to the disk while the journal goes on") {
     Bench b;
     auto journal = b.open(b.options());

@@ -174,8 +174,8 @@ TEST_CASE("journal: what is no segment is refused with its reason") {
               "journal offset " + std::to_string(n) + ": truncated header");
     }
     std::string newer = bytes;
-    newer[8] = 2;
-    CHECK(reason(newer) == "journal offset 8: unsupported format version 2, expected 1");
+    newer[8] = 3;
+    CHECK(reason(newer) == "journal offset 8: unsupported format version 3, expected 1 or 2");
     for (std::size_t i = 18; i < bytes.size(); ++i) {
         std::string bad = bytes;
         bad[i] = static_cast<char>(bad[i] ^ 1);
