@@ -100,13 +100,13 @@ zmq.zmq_proxy(*ends, None)
 class Prometheus(Server):
     """Reads the metrics pages at these addresses a few times a second, and applies the rules of a file."""
 
-    def __init__(self, folder: pathlib.Path, targets: list[str], labels: dict, rules: pathlib.Path | None = None):
+    def __init__(self, folder: pathlib.Path, targets: list[str], labels: dict, rules: pathlib.Path | None = None, interval: str = "200ms"):
         super().__init__()
         self.folder, self.port = folder / "prometheus", reserve_port()
         self.url = f"http://127.0.0.1:{self.port}"
         self.folder.mkdir()
         (self.folder / "prometheus.yml").write_text(json.dumps({  # which is YAML, too
-            "global": {"scrape_interval": "200ms", "scrape_timeout": "200ms", "evaluation_interval": "200ms"},
+            "global": {"scrape_interval": interval, "scrape_timeout": interval, "evaluation_interval": "200ms"},
             "rule_files": [str(rules.resolve())] if rules else [],
             "scrape_configs": [{"job_name": "frontend", "static_configs": [{"targets": targets, "labels": labels}]}]}))
 

@@ -47,6 +47,10 @@ if get_option('b_sanitize') == 'none'
     env: plain_malloc, suite: ['long', 'long-load'], timeout: 300, is_parallel: false)
   test('reload load', live_python, args: [files('reload_load.py'), dynaplan.full_path()], depends: [dynaplan],
     env: plain_malloc, suite: ['long', 'long-load'], timeout: 300, is_parallel: false)
+  test('journal size', live_python, args: [files('journal_size.py'), dynaplan.full_path(), '--seconds', '30'], depends: [dynaplan],
+    suite: ['long', 'long-load'], timeout: 300)
+  test('scrape against prometheus', live_python, args: [files('scrape_against_prometheus.py'), dynaplan.full_path(), '--deployments', '5'],
+    depends: [dynaplan], env: plain_malloc, suite: ['long', 'long-load'], timeout: 300, is_parallel: false)
   test('reaction long', live_python, args: [files('reaction.py')] + live_args + ['--breaches', '500'], depends: [dynaplan, live_load],
     env: plain_malloc, suite: ['long', 'long-load'], timeout: 600, is_parallel: false)
   test('soak long', live_python, args: soak_args + ['--seconds', '600'], depends: [dynaplan, live_load],
