@@ -250,10 +250,10 @@ class OtherCommands(unittest.TestCase):
         with Browser() as browser:
             browser.open(page)
             browser.until("document.querySelectorAll('.chart[data-drawn=yes]').length === 5")
-            rows = browser.ask("[...document.querySelectorAll('.panels > .card')[0].querySelectorAll('tbody tr')].map((row) => row.cells[0].firstChild.textContent)")
+            rows = browser.ask("[...document.querySelectorAll('#panels > .card')[0].querySelectorAll('tbody tr')].map((row) => row.cells[0].firstChild.textContent)")
             self.assertEqual(rows[:2], ["dynaplan", "dynamo"])
             self.assertEqual(rows[2:], ["tuned HPA", "best static fleet", "oracle", "overprovisioned"])
-            cells = "[...document.querySelector('.panels tbody').rows].map((row) => row.cells[5])"
+            cells = "[...document.querySelector('#panels tbody').rows].map((row) => row.cells[5])"
             for gpu_hours, align in browser.ask(f"{cells}.map((cell) => [cell.textContent, getComputedStyle(cell).textAlign])"):
                 self.assertRegex(gpu_hours, r"^\d+\.\d\d$")
                 self.assertEqual(align, "right")

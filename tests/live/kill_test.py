@@ -117,7 +117,7 @@ def run(arguments: argparse.Namespace, folder: pathlib.Path, store) -> None:
         engines.summary(quit_now=True)
         this.last_life(buses)
     counts = this.record.check_end()
-    segments = sum(replay_each(arguments.program, journal) for journal in folder.glob("journal-*"))
+    segments = sum(replay_each(arguments.program, journal) for journal in folder.glob("journal-*") if journal.is_dir())
     did = {what: sum(s.did[what] for s in schedulers) for what in schedulers[0].did}
     print(f"kills: {this.kills}, seed {arguments.seed}; schedulers: {did}")
     print("| store | kills | decisions | acknowledged | failed | timed out | superseded | segments replayed | restart to lead, longest s |")

@@ -52,7 +52,7 @@ class Record(unittest.TestCase):
         self.assertEqual(verified.returncode, 0, verified.stderr)
         other = subprocess.run([PROGRAM, "replay", journal, "--set", "itl=30"], capture_output=True, text=True, timeout=BOUND_S)
         self.assertEqual(other.returncode, 0, other.stderr)
-        self.assertIn("> 30 ms", other.stdout)
+        self.assertIn("above the limit of 30 ms", other.stdout)
 
     def test_a_signal_ends_it_with_a_whole_file_though_nobody_reported(self) -> None:
         journal = self.path / "empty.journal"

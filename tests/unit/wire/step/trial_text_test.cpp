@@ -183,7 +183,8 @@ TEST_CASE_FIXTURE(SteadyRole, "trials: the order names its symptom and its size"
             "Trial: " + clause +
             ". Recommend: 8 replicas, because Dynaplan is testing whether more replicas help. Stabilize";
         CHECK(text() == Contains(lines.c_str()));
-        CHECK(stages_read_from(json()).recommend.reason == reason);
+        const std::string code = R"("recommend":{"replicas":8,"reason":")" + std::string{to_string(reason)};
+        CHECK(json().find(code) != std::string::npos);
         CHECK(change_detail(Role::decode, why, Replicas{8}) == clause);
     }
     CHECK(trial_clause({Symptom::queue, 1.0, Replicas{1}}) ==
