@@ -78,7 +78,7 @@ public:
         });
         request_.other_deployments = std::ssize(input_.listed) + std::ssize(wanted) - 1;
         const auto runs_first = [this](const LabelledModel& model) { return is_scaled(model.name); };
-        std::ranges::stable_partition(previous, runs_first);
+        std::stable_partition(previous.begin(), previous.end(), runs_first);
         seat(versions_of(previous));
         std::erase_if(wanted,
                       [&](const LabelledModel& model) { return std::ranges::count(previous, model) > 0; });
