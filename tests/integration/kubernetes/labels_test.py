@@ -231,8 +231,10 @@ class Labels(LabelCase):
         self.assertEqual(self.server.stop(), 0)
         next(self.folder.rglob("_annotations.json")).write_text("{")
         self.server = self.run_pod(self.planner_pods()[0], FAST, self.server.ports)
-        self.wait_ticks("chat", 2)
+        self.wait_ticks("web", 2)
         self.assertIn("_annotations.json is unreadable", self.server.err.text)
+        wait_told(self.api, "chat", "Refused", "Dynaplan does not scale the model chat")
+        self.assertEqual(self.desired(name="chat"), 4)
 
     def test_a_measured_model_keeps_its_replicas_when_it_gets_targets(self) -> None:
         self.add(self.api, "code", TARGETS | {"dynaplan/min_endpoint": "2"})
