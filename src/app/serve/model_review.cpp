@@ -140,7 +140,7 @@ private:
     std::vector<LabelledModel> admit(std::vector<LabelledModel> models,
                                      const std::vector<LabelledModel>& previous) {
         const KubernetesConfig& limits = input_.defaults.loaded.config.kubernetes;
-        std::ranges::stable_partition(models, [&previous](const LabelledModel& model) {
+        std::stable_partition(models.begin(), models.end(), [&previous](const LabelledModel& model) {
             return std::ranges::count(previous, model.name, &LabelledModel::name) > 0;
         });
         std::map<std::string, std::int64_t> counts;
