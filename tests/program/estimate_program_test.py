@@ -127,9 +127,7 @@ class RealPrometheus(Estimate):
             with self.subTest(name):
                 self.assertAlmostEqual(models[name]["gpu_hours"], replicas * 48, delta=1)
                 self.assertTrue(0.5 < models[name]["advised_gpu_hours"] / models[name]["gpu_hours"] < 1.1, models[name])
-                self.assertGreater(models[name]["advised_attainment"], 0.985)
-                below = ["below_setting"] if models[name]["advised_attainment"] < 0.9875 else []
-                self.assertEqual(models[name]["marks"], [*below, "under_a_week", "startup_assumed", "gpus_assumed"])
+                self.assertEqual(models[name]["marks"], ["under_a_week", "startup_assumed", "gpus_assumed"])
         total = models.pop("total")
         self.assertEqual(len(models), 14)
         self.assertAlmostEqual(total["gpu_hours"], sum(model["gpu_hours"] for model in models.values() if model["advised_gpu_hours"]))

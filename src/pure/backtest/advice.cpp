@@ -33,8 +33,7 @@ public:
         patterns_.add(level, level, moment.seconds);
         const double horizon_s = conditions_.startup_s;
         const double trend = std::clamp(recent_.ahead(horizon_s), level, forecast::plausible(level));
-        const forecast::Forecasts forecasts =
-            patterns_.forecasts(recent_.lasting(level, horizon_s), trend, horizon_s);
+        const forecast::Forecasts forecasts = patterns_.forecasts(level, trend, horizon_s);
 
         conditions_.minimum = moment.minimum;
         conditions_.maximum = moment.maximum;
@@ -51,7 +50,7 @@ public:
         last_load_ = load_factor_ * moment.load;
 
         const Tuning tuning = tuner_.tuning().value_or(usual_tuning(conditions_.usual_margin, horizon_s));
-        const double load = std::max(level, forecasts[tuning.forecast] * (1.0 + tuning.margin));
+        const double load = forecasts[tuning.forecast] * (1.0 + tuning.margin);
         const auto replicas_for = [&](double planned) {
             return std::max(static_cast<double>(tuning.minimum.count()),
                             std::ceil(planned + moment.headroom * std::sqrt(planned)));

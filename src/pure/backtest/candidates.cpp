@@ -91,7 +91,6 @@ Candidates::Counts Candidates::follow_forecasts(const Round& round, const Condit
                     : 0.0;
             starts_.at(rule) =
                 static_cast<float>(round.kept * static_cast<double>(starts_.at(rule)) + starts);
-            counts.starts.at(rule) = static_cast<float>(starts);
             counts.paid.at(rule) = static_cast<float>(paid);
             counts.ready.at(rule) =
                 static_cast<float>(std::max(round.inherited, replicas_for(factor * track.started, c)));
@@ -121,8 +120,6 @@ void Candidates::run(const Round& round, const Conditions& c) {
         if (round.fresh) std::ranges::fill(own.waiting, 0.0F);
         for (std::size_t rule = 0; rule < rule_count; ++rule) {
             own.paid[rule] = kept * own.paid[rule] + std::max(counts.paid.at(rule), floor) * seconds;
-            const float above_floor = std::max(0.0F, counts.paid.at(rule) - floor);
-            own.spared[rule] = kept * own.spared[rule] + std::max(0.0F, counts.starts.at(rule) - above_floor);
             own.missed[rule] *= kept;
             own.aside[rule] *= kept;
             const double ready =
@@ -159,8 +156,7 @@ void Candidates::settle(double share) { unit_ = std::pow(unit_, 1.0 - share); }
 bool Candidates::is_sound() const {
     return unit_ > 0.0 && !fleets_.empty() && std::ranges::all_of(fleets_, [](const Fleets& f) {
                return f.paid.size() == rule_count && f.missed.size() == rule_count &&
-                      f.aside.size() == rule_count && f.waiting.size() == rule_count &&
-                      f.spared.size() == rule_count;
+                      f.aside.size() == rule_count && f.waiting.size() == rule_count;
            });
 }
 

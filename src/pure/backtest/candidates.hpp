@@ -77,7 +77,7 @@ public:
     struct Sums {
         double paid = 0.0;
         double missed = 0.0;
-        double starts = 0.0;
+        double starts = 0.0;  // without the candidate's minimum
     };
 
     // Keeps minimums up to this load. A new one counts as if it had been in force for `past_s`.
@@ -100,7 +100,7 @@ public:
         const Fleets& own = fleets_[c.minimum];
         return {static_cast<double>(own.paid[rule]),
                 static_cast<double>(own.missed[rule]) + aside_share * static_cast<double>(own.aside[rule]),
-                static_cast<double>(starts_.at(rule) - own.spared[rule])};
+                static_cast<double>(starts_.at(rule))};
     }
     [[nodiscard]] static double margin_of(std::size_t margin, double load_factor, const Conditions&);
 
@@ -136,19 +136,15 @@ private:
         std::vector<float> missed = std::vector<float>(rule_count);
         std::vector<float> aside = std::vector<float>(rule_count);
         std::vector<float> waiting = std::vector<float>(rule_count);
-        std::vector<float> spared =
-            std::vector<float>(rule_count);  // starts of replicas that the minimum keeps
         template <class Archive>
         void archive(Archive& a) {
             a(minimum, first_needed, last_needed, paid, missed, aside, waiting);
-            a.added(spared);
         }
     };
     // By rule, without a minimum.
     struct Counts {
         std::array<float, rule_count> paid{};
         std::array<float, rule_count> ready{};
-        std::array<float, rule_count> starts{};
     };
 
     [[nodiscard]] static std::size_t track_of(const Candidate& c) {
@@ -162,9 +158,9 @@ private:
     [[nodiscard]] bool is_sound() const;
 
     std::array<Track, track_count> tracks_;
-    std::array<float, rule_count> starts_{};  // without a minimum
-    std::vector<Fleets> fleets_{1};           // by rising minimum
-    double unit_ = 1.0;                       // of the minimums, in replicas
+    std::array<float, rule_count> starts_{};
+    std::vector<Fleets> fleets_{1};  // by rising minimum
+    double unit_ = 1.0;              // of the minimums, in replicas
 };
 
 }  // namespace dynaplan::backtest

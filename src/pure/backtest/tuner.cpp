@@ -17,7 +17,7 @@ constexpr double prior_s = 1800.0;                 // the usual tuning counts as
 double unusual_share(const Candidate& c, const Conditions& conditions) {
     // A trend, a period that has been found, and last week count until they have clearly failed. Last week
     // is preferred to yesterday, because it knows about weekends.
-    constexpr std::array<double, forecast_kinds> by_forecast{2.0, 1.0, 0.0, 1.0, 0.02};
+    constexpr std::array<double, forecast_kinds> by_forecast{2.0, 0.5, 0.0, 1.0, 0.02};
     constexpr double per_window = 0.3;
     constexpr double per_missing_margin = 4.0;
     constexpr double per_extra_margin = 5.0;
@@ -123,24 +123,25 @@ void Tuner::calibrate(const Open& open, const Round& round, const Conditions& co
 double Tuner::allowed_misses(const Conditions& conditions) const {
     constexpr double planned_share =
         0.8;  // of the budget; the best of the past does a little worse in the future
-    // The real fleet does better than its candidates where it reacts to a breach. What it leaves of the
-    // budget is passed on as the evidence grows. If it misses more, the calibration raises the margin.
+    // The real fleet does better than its candidates where it reacts to a breach, and worse where they fit
+    // the past by luck. What it leaves of the budget, or overspends, is passed on as the evidence grows.
+    constexpr double most_taken = 0.5;
     constexpr double passed_factor = 1.5;
     constexpr double half_evidence_s = 12.0 * 3600.0;
     const double excused = incidents_.excused(mean_load());
     const double planned = planned_share * conditions.error_budget * mean_load();
     const double unspent = 1.0 - std::max(0.0, real_missed_ - excused) / (planned * seconds_);
     const double passed =
-        std::clamp(passed_factor * unspent * seconds_ / (seconds_ + half_evidence_s), 0.0, 1.0);
+        std::clamp(passed_factor * unspent * seconds_ / (seconds_ + half_evidence_s), -most_taken, 1.0);
     return (1.0 + passed) * planned * (seconds_ + prior_s);
 }
 
 // The score is in replica-seconds: those that were paid for, and a price on misses. The price is finite, so a
 // hopeless load does not buy the whole budget.
 void Tuner::choose(const Conditions& conditions) {
-    constexpr double start_cost_s = 360.0;  // even a quick start loads weights and has a cold cache
-    constexpr double minimum_share = 0.1;   // of a minimum is charged for the time of the prior
-    constexpr double change_s = 30.0;       // of the mean load; a smaller advantage changes nothing
+    constexpr double start_cost = 0.5;     // start-up times, on top of the start itself
+    constexpr double minimum_share = 0.1;  // of a minimum is charged for the time of the prior
+    constexpr double change_s = 30.0;      // of the mean load; a smaller advantage changes nothing
     // Misses within the budget cost a small share of the price, which decides between candidates of equal
     // cost. So do those without the minimum, because the margin must serve when the load outgrows that.
     constexpr double small_share = 0.015;
@@ -161,11 +162,10 @@ void Tuner::choose(const Conditions& conditions) {
     for (std::size_t i = 0; i < minimum_costs.size(); ++i)
         minimum_costs[i] =
             candidates_.is_called_for(i, now_) ? minimum_share * prior_s * candidates_.minimum_of(i) : never;
-    // Only incidents call for the widest margins, so those end with the last minimum.
-    constexpr double widest_calm_margin = 0.27;
+    // A wide margin is for incidents too, so it ends with the last minimum.
     const bool incidents_go_on = std::ranges::count(minimum_costs, never) + 1 < std::ssize(minimum_costs);
     for_each_rule([&](Candidate c) {
-        if (!incidents_go_on && candidate_margins.at(c.margin) > widest_calm_margin &&
+        if (!incidents_go_on && c.margin > ample.margin &&
             candidate_margins.at(c.margin - 1) > conditions.usual_margin)
             return;
         const Candidates::Sums bare = candidates_.sums_of(c, aside_share);
@@ -175,10 +175,11 @@ void Tuner::choose(const Conditions& conditions) {
                 ? std::max(0.0, bare.missed - candidates_.sums_of(with_period, aside_share).missed)
                 : 0.0;
         const double common = prior * unusual_share(c, conditions) +
+                              start_cost * conditions.startup_s * bare.starts +
                               price * (bare_share * bare.missed + foreseen_share * foreseen);
         for (; c.minimum < minimum_costs.size(); ++c.minimum) {
             const Candidates::Sums sums = candidates_.sums_of(c, aside_share);
-            const double score = common + sums.paid + start_cost_s * sums.starts + minimum_costs[c.minimum] -
+            const double score = common + sums.paid + minimum_costs[c.minimum] -
                                  (c == last ? advantage : 0.0) +
                                  price * (small_share * sums.missed + std::max(0.0, sums.missed - allowed));
             if (score >= least) continue;

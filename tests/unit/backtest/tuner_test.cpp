@@ -160,7 +160,7 @@ TEST_CASE("tuner: a stored one goes on exactly like the original, and is small")
     TunedRole restored = role;
     restored.tuner = {};
     const std::string bytes = stored(role.tuner);
-    CHECK(bytes.size() < 60'000);
+    CHECK(bytes.size() < 50'000);
     StateReader in{bytes, Layout::prefixed};
     in(restored.tuner);
     REQUIRE(in.at_end());

@@ -88,12 +88,6 @@ double LoadSeries::level() const {
     return mean(accepted);
 }
 
-double LoadSeries::lasting(double level, double seconds) const {
-    constexpr double brief_share = 0.3;  // of the time ahead
-    constexpr double peak_factor = 1.2;  // the rest of a larger rise is a jump, and counts at once
-    return std::clamp(mean(steps_in(brief_share * seconds)), level / peak_factor, level);
-}
-
 double LoadSeries::highest() const {
     const std::size_t block = steps_in(level_window_s);
     double most = mean(block);

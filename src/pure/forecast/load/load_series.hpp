@@ -27,8 +27,6 @@ public:
     [[nodiscard]] double swing(double load) const;
     // The mean over the longest recent window in which the load did not change.
     [[nodiscard]] double level() const;
-    // The level without a brief peak, which is likely to be over in `seconds`.
-    [[nodiscard]] double lasting(double level, double seconds) const;
     // The highest mean of level_window_s within kept_s.
     [[nodiscard]] double highest() const;
     // The level, or where a steady rise leads within `seconds`. A single jump is not extrapolated.

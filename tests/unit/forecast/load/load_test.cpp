@@ -15,18 +15,6 @@ double noise(std::mt19937& random) { return static_cast<double>(random() % 1001)
 
 }  // namespace
 
-TEST_CASE("load series: a small peak counts once it lasts, and most of a jump counts at once") {
-    LoadSeries series{5.0};
-    for (int i = 0; i < 200; ++i) series.add(10.0);
-    series.add(11.5);
-    CHECK(series.level() == 11.5);
-    CHECK(series.lasting(series.level(), 300.0) < 10.2);
-    for (int i = 0; i < 20; ++i) series.add(11.5);
-    CHECK(series.lasting(series.level(), 300.0) == 11.5);
-    series.add(30.0);
-    CHECK(series.lasting(series.level(), 300.0) > 24.0);
-}
-
 TEST_CASE("load series: noise is averaged, and a jump is followed at once but not extrapolated") {
     std::mt19937 random{1};
     LoadSeries series{5.0};

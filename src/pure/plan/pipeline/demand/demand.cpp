@@ -193,7 +193,7 @@ double DemandStage::trend(double level, double seconds, const RoleTick& tick) co
 }
 
 forecast::Forecasts DemandStage::forecasts(double level, double seconds, const RoleTick& tick) const {
-    return patterns_.forecasts(series_.lasting(level, seconds), trend(level, seconds, tick), seconds);
+    return patterns_.forecasts(level, trend(level, seconds, tick), seconds);
 }
 
 Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
@@ -264,9 +264,7 @@ void DemandStage::plan_ahead(Demand& d, const RoleTick& tick) const {
     // A trend and its margin together stay plausible.
     const double known = recurs ? likely : d.load;
     d.margin = std::min(likely * share, std::max(plausible(d.load), known * (1.0 + share)) - likely);
-    // A brief peak uses up the margin, and the forecast covers it.
-    d.forecast = std::max(d.load, likely + d.margin);
-    d.margin = std::min(d.margin, d.forecast - d.load);
+    d.forecast = likely + d.margin;
     if (recurs) d.basis = DemandBasis::recurrence;
     const double predicted = d.traffic.predicted_load - std::max(0.0, d.traffic.window_load - d.load);
     if (predicted > d.forecast) {
