@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 #include <numeric>
+#include <utility>
 
 #include "backtest/advice.hpp"
 #include "backtest/shadow_fleet.hpp"
@@ -116,11 +117,9 @@ double allowed_misses(const Series& series, const Calibration& calibration) {
     return std::max(budget - calibration.incurable, least_curable_share * budget) / roles;
 }
 
-}  // namespace
-
-Baselines baselines_of(const Series& series) {
+Baselines tuned_baselines(const Series& series, const Calibration& calibration) {
     Baselines found;
-    found.calibration = calibrate(series);
+    found.calibration = calibration;
     const double allowed = allowed_misses(series, found.calibration);
     PerRole<ShadowRun> fixed;
     PerRole<ShadowRun> tuned;
@@ -138,6 +137,43 @@ Baselines baselines_of(const Series& series) {
     }
     found.fixed = alternative_of(series, fixed, found.calibration);
     found.hpa = alternative_of(series, tuned, found.calibration);
+    return found;
+}
+
+// The points in which the real fleet had room for its load.
+Series served_part(Series series, double load_factor) {
+    double gap_s = 0.0;
+    for (Series::Point& point : std::exchange(series.points, {})) {
+        const bool was_short = std::ranges::any_of(all_roles, [&](Role role) {
+            const RoleLoad& own = point.step.role[role];
+            return own.ready <
+                   (point.coarse ? own.load : demand_of(own.load, load_factor, point.role[role].headroom));
+        });
+        point.gap_s += gap_s;
+        gap_s = was_short ? point.gap_s + point.step.seconds : 0.0;
+        if (!was_short) series.points.push_back(point);
+    }
+    return series;
+}
+
+void limit_saving(Alternative& whole, const Alternative& served) {
+    whole.saved_gpu_s = std::min(whole.saved_gpu_s, std::max(0.0, served.saved_gpu_s));
+    whole.saved_cost = std::min(whole.saved_cost, std::max(0.0, served.saved_cost));
+}
+
+}  // namespace
+
+Baselines baselines_of(const Series& series) {
+    Baselines found = tuned_baselines(series, calibrate(series));
+    if (series.missed() <= series.error_budget()) return found;
+    // A load that the real fleet failed, such as the retries of an outage, enlarges the baselines at other
+    // times too. That is no saving.
+    const Series served = served_part(series, found.calibration.load_factor);
+    if (served.points.size() == series.points.size()) return found;
+    const Baselines smaller =
+        served.points.empty() ? Baselines{} : tuned_baselines(served, found.calibration);
+    limit_saving(found.fixed, smaller.fixed);
+    limit_saving(found.hpa, smaller.hpa);
     return found;
 }
 

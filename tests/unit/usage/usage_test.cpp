@@ -213,6 +213,23 @@ TEST_CASE("usage: the roles share a budget, and a baseline has the maximum of ea
     CHECK(summary_of(samples).fixed.value().gpu_hours <= 2 * (4 + 12));
 }
 
+TEST_CASE("usage: the retries of an outage add no saving at other times") {
+    Rates lost = fleet_of(0, 40);
+    lost.attainment = 0.0;
+    for (const double begin : {600.0, 600.5, 607.0}) {
+        CAPTURE(begin);
+        const Summary summary =
+            summary_of({{noon, noon + begin, fleet_of(3, 2.8)}, {noon + begin, noon + 900, lost}});
+        CHECK(summary.fixed.value().gpu_hours > 10 * summary.totals.gpu_s / hour_s);
+        CHECK(summary.fixed.value().saved_cost == 0.0);
+        CHECK(summary.hpa.value().saved_gpu_hours == 0.0);
+    }
+    std::vector<Sample> days = two_days();
+    const double saved = summary_of(days).fixed.value().saved_cost;
+    days.push_back({days.back().to, days.back().to + hour_s, lost});
+    CHECK(summary_of(days).fixed.value().saved_cost == doctest::Approx(saved));
+}
+
 TEST_CASE("usage: an outage saves nothing") {
     Rates lost = fleet_of(0, 2.8);
     lost.attainment = 0.0;
