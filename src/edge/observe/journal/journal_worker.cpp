@@ -52,7 +52,9 @@ bool JournalWorker::offer(std::unique_ptr<JournalMark> mark) {
 bool JournalWorker::half_empty() const { return ring_.write_available() >= options_.buffer_bytes / 2; }
 
 void JournalWorker::wake() {
-    if (!woken_.exchange(true)) bell_.release();
+    if (woken_.exchange(true)) return;
+    const std::scoped_lock lock{bell_mutex_};
+    bell_.notify_one();
 }
 
 void JournalWorker::stop() {
@@ -72,8 +74,9 @@ DiskTrouble JournalWorker::trouble() const {
 
 void JournalWorker::run() {
     while (!stopping_) {
-        static_cast<void>(bell_.try_acquire_for(options_.sync_every));
-        woken_ = false;
+        std::unique_lock lock{bell_mutex_};
+        bell_.wait_for(lock, options_.sync_every, [this] { return woken_.exchange(false); });
+        lock.unlock();
         work();
     }
     folder_ = {};  // a successor in this process may open it

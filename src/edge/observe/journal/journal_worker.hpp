@@ -11,12 +11,13 @@
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <future>
 #include <memory>
-#include <semaphore>
+#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -98,7 +99,10 @@ private:
     std::atomic<bool> woken_{false};
     std::atomic<std::uint64_t> trouble_{0};         // what in the upper, errno in the lower half
     std::atomic<std::uint64_t> new_kept_bytes_{0};  // 0: unchanged
-    std::counting_semaphore<> bell_{0};
+    // Not std::counting_semaphore: its timed wait spins and yields first, which many idle journals make
+    // costly.
+    std::mutex bell_mutex_;
+    std::condition_variable bell_;
     std::promise<void> end_;
     std::future<void> ended_;
 };
