@@ -4,6 +4,7 @@
 #include <cmath>
 #include <string>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -46,8 +47,9 @@ std::string_view label_in(std::string_view line, std::string_view name) {
 // Buckets are most of the lines that count, and need only their bound. Parsing all labels costs far more.
 std::optional<EngineSample> bucket_sample(std::string_view line, std::string_view name,
                                           const EngineRows* rows) {
+    const std::size_t exemplar = line.find('#') == std::string_view::npos ? line.size() : line.rfind(" # ");
     const std::string_view labels =
-        line.substr(name.size(), line.substr(0, line.rfind(" # ")).rfind('}') - name.size());
+        line.substr(name.size(), line.substr(0, exemplar).rfind('}') - name.size());
     std::string_view rest = line.substr(std::min(line.size(), name.size() + labels.size() + 1));
     rest.remove_prefix(std::min(rest.find_first_not_of(" \t"), rest.size()));
     const auto value = parse_metric_value(rest.substr(0, rest.find_first_of(" \t")));
@@ -67,10 +69,14 @@ std::optional<EngineSample> sample_of(std::string_view line, std::string_view na
     return EngineSample{rows, std::move(*parsed), 0.0, unstreamed};
 }
 
+struct SeriesNameHash : std::hash<std::string_view> {
+    using is_transparent = void;
+};
+
 // Gateways and OpenMetrics escaping turn the colon into an underscore.
 const EngineRows* rows_named(std::string_view name) {
     static const auto by_name = [] {
-        std::map<std::string, EngineRows, std::less<>> all;
+        std::unordered_map<std::string, EngineRows, SeriesNameHash, std::equal_to<>> all;
         for (const EngineTraits& engine : known_engines()) {
             for (const SeriesRow& row : engine.rows) {
                 if (engine.prefix.empty() || row.use == SeriesUse::unprefixed) {
@@ -90,7 +96,9 @@ const EngineRows* rows_named(std::string_view name) {
 
 // An invalid sample is left out. Most lines repeat the name of the line before them.
 Result<std::vector<EngineSample>> engine_samples(std::string_view text) {
+    constexpr std::size_t usual_samples = 128;
     std::vector<EngineSample> samples;
+    samples.reserve(usual_samples);
     std::string_view name;
     const EngineRows* rows = nullptr;
     for (std::size_t number = 1; !text.empty(); ++number) {

@@ -1,5 +1,6 @@
 #include "wire/metrics/metric_value.hpp"
 
+#include <algorithm>
 #include <limits>
 
 #include "core/text.hpp"
@@ -10,7 +11,9 @@ namespace {
 
 // std::from_chars knows more words than Prometheus does ("nan(1)"), and no leading plus.
 bool is_plain_number(std::string_view text) {
-    return !text.empty() && text.find_first_not_of("0123456789.eE+-") == std::string_view::npos;
+    return !text.empty() && std::ranges::all_of(text, [](char c) {
+        return (c >= '0' && c <= '9') || c == '.' || c == 'e' || c == 'E' || c == '+' || c == '-';
+    });
 }
 
 }  // namespace

@@ -12,16 +12,20 @@ namespace dynaplan::wire {
 
 namespace {
 
-constexpr std::string_view blanks = " \t";
+bool is_space_or_tab(char c) { return c == ' ' || c == '\t'; }
+
+// find_first_of() calls memchr for each character.
+std::string_view text_until(std::string_view text, auto ends) {
+    return {text.begin(), std::ranges::find_if(text, ends)};
+}
 
 std::string_view without_blanks(std::string_view text) {
-    text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-    return text;
+    return {std::ranges::find_if_not(text, is_space_or_tab), text.end()};
 }
 
 std::string_view take_word(std::string_view& text) {
     text = without_blanks(text);
-    const std::string_view word = text.substr(0, text.find_first_of(blanks));
+    const std::string_view word = text_until(text, is_space_or_tab);
     text.remove_prefix(word.size());
     return word;
 }
@@ -38,8 +42,8 @@ bool is_label_name(std::string_view name) {
 
 // What stands between quotes; `text` begins after the first one and afterwards behind the last.
 std::optional<std::string> take_quoted(std::string_view& text) {
-    std::string out;
-    for (std::size_t i = 0; i < text.size(); ++i) {
+    std::string out{text_until(text, [](char c) { return c == '"' || c == '\\'; })};
+    for (std::size_t i = out.size(); i < text.size(); ++i) {
         if (text[i] == '"') {
             text.remove_prefix(i + 1);
             return out;
@@ -92,7 +96,7 @@ std::string take_labels(std::string_view& text, MetricLabels& out) {
 std::string_view metric_name_of(std::string_view line) {
     line = without_blanks(line);
     if (line.starts_with('#')) return {};
-    return line.substr(0, line.find_first_of("{ \t"));
+    return text_until(line, [](char c) { return c == '{' || is_space_or_tab(c); });
 }
 
 Result<MetricsLine> parse_metrics_line(std::string_view line) {
