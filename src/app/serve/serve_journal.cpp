@@ -199,6 +199,13 @@ Result<std::unique_ptr<observe::JournalFolder>> open_journal(
         options.buffer_bytes =
             std::max(buffer_least, options.buffer_bytes / static_cast<std::size_t>(loaded.share->among));
     }
+    options.sync_bytes = std::min(options.sync_bytes, options.buffer_bytes / 4);
+    // One block and one sync then cover a whole round of scrapes.
+    if (const ScrapeConfig& scrape = loaded.config.scrape; !scrape.targets.empty()) {
+        options.sync_every = std::max(
+            options.sync_every,
+            std::chrono::duration_cast<std::chrono::milliseconds>(std::min(scrape.interval, Seconds{1.0})));
+    }
     options.program_version = std::string{program_version};
     options.checkpoint = [&service, config = header_config(loaded)] {
         runtime::Checkpoint state = service.checkpoint();
