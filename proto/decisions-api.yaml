@@ -1224,6 +1224,8 @@ components:
         requests: {type: number, minimum: 0, description: "Served, rejected or overdue."}
         ttft_ms: {type: number, description: The mean.}
         itl_ms: {type: number, description: The mean.}
+        itl_max_ms: {type: number, description: The mean if all requests that were preempted in the window are still waiting.}
+        departed: {type: number, minimum: 0, description: "First tokens whose clients had left the queue. They count as missed, and not in `ttft_ms`."}
         attainment: {type: number, description: "0 to 1. Rejected and overdue requests count as missed."}
         attainment_min: {type: number, description: The lowest attainment that the histograms allow.}
         attainment_max: {type: number, description: The highest.}

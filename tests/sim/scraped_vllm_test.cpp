@@ -256,3 +256,36 @@ TEST_CASE("scraped vLLM: a preempted request that waits is not late for its firs
     }
     CHECK(std::abs(error) / static_cast<double>(vllm_seeds.size()) < 0.05);
 }
+
+TEST_CASE("scraped vLLM: the mean TTFT is that of the clients that stayed") {
+    for (const double patience_s : {1.2, 2.0, 3.0}) {
+        double share = 0.0;
+        for (const unsigned seed : vllm_seeds) {
+            VllmFleet fleet{1, {.max_num_seqs = 4.0}, seed};
+            fleet.run(151, {.rate = 2.6, .patience_s = patience_s, .proxied = true});
+            share += fleet.last.measured.value().ttft.value() / fleet.mean_ttft() / vllm_seeds.size();
+        }
+        CHECK_MESSAGE(error_of(share, 1.0) < 0.2, "patience ", patience_s, ": ", share);
+    }
+}
+
+TEST_CASE("scraped vLLM: a request that misses both targets counts once") {
+    const VllmDevice experts{.base_s = 0.035, .prompt_token_s = 3e-4, .decode_s = 0.0, .experts_s = 0.13};
+    for (const auto& scenario : {std::pair{VllmDevice{}, VllmLoad{.rate = 2.1}},
+                                 {experts, {.rate = 2.4}},
+                                 {{}, {.rate = 0.25, .prompt = 3000.0}}}) {
+        double error = 0.0;
+        double samples = 0.0;
+        for (const unsigned seed : vllm_seeds) {
+            VllmFleet fleet{1, scenario.first, seed};
+            fleet.run(61, scenario.second);
+            for (int tick = 0; tick < 30; ++tick) {
+                fleet.run(20, scenario.second);
+                if (!fleet.last.measured.value().attainment) continue;  // a full engine looks capped
+                error += fleet.attainment() - fleet.in_time();
+                samples += 1.0;
+            }
+        }
+        CHECK_MESSAGE(std::abs(error / samples) < 0.02, "rate ", scenario.second.rate, ": ", error / samples);
+    }
+}

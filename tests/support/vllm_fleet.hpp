@@ -96,6 +96,19 @@ public:
         }
         return good / all;
     }
+    // Of the clients that got a first token.
+    [[nodiscard]] Millis mean_ttft() const {
+        double count = 0.0;
+        Seconds sum{0.0};
+        for (const VllmModel& engine : engines) {
+            for (const support::VllmAnswer& a : engine.answers) {
+                if (a.sent < now_ - 63.0 || std::isinf(a.ttft_s)) continue;
+                count += 1.0;
+                sum += Seconds{a.ttft_s};
+            }
+        }
+        return sum / count;
+    }
     // The requests/s at which a linear device reaches the ITL target, or always runs `batch` requests.
     [[nodiscard]] double true_capacity(double output, double batch) const {
         double work = 0.0;

@@ -28,6 +28,9 @@ struct LatencyObserved {
     bool from_engines = false;                      // so without the wait in front of them
     std::optional<LatencyHistogram> request_itl{};  // the mean ITL of each request that ended
     std::optional<double> abandoned{};              // stopped being pending without a first token
+    std::optional<double> departed{};               // of `ttft`: first tokens whose clients had left,
+    std::optional<double> departed_ms{};            // and their part of its sum
+    std::optional<double> preempted{};  // began a pause that `itl` includes only once it has ended
     bool operator==(const LatencyObserved&) const = default;
 };
 
@@ -54,6 +57,8 @@ struct MeasuredOutcomes {
     std::optional<double> attainment_max;
     std::optional<double> waiting;  // in front of the engines now
     std::optional<double> rejected_rps;
+    std::optional<double> departed{};  // clients that left the queue; they are misses, and not in `ttft`
+    std::optional<Millis> itl_max{};   // if all preempted requests are still waiting
 };
 
 }  // namespace dynaplan

@@ -55,7 +55,9 @@ void Pipeline::explain(const TickStages& stages, const ScheduledTick& scheduled,
     // Engines behind a router that caps them measure only the requests that it lets through.
     const bool capped =
         std::ranges::any_of(roles_, [&](Role role) { return stages.facts[role].demand.capped; });
-    if (auto& m = result.measured; m && capped && !(m->rejected_rps > 0.0) && !evidence_.sees_entry(now))
+    auto& m = result.measured;
+    const bool shows_losses = m && (m->rejected_rps > 0.0 || m->departed >= 1.0);
+    if (m && capped && !shows_losses && !evidence_.sees_entry(now))
         m->attainment = m->attainment_min = m->attainment_max = std::nullopt;
     for (const Role role : roles_) {
         if (const std::optional<Hold>& missing = stages.held[role].missing_data)

@@ -71,7 +71,7 @@ double EngineDepartures::unheard(const EnginePage& before, const EnginePage& now
 
 // The clients that left are those that waited longest.
 Departures EngineDepartures::mark(const EnginePage& before, const EnginePage& now,
-                                  std::map<double, double>& first_tokens) {
+                                  std::map<double, double>& first_tokens, double sum_ms) {
     if (!before.total(Quantity::ended_tokens) || !now.total(Quantity::ended_tokens)) return {};
     if (first_tokens_.size() > most_bounds) first_tokens_.clear();
     for (auto& entry : first_tokens_) entry.second *= departures_kept;
@@ -83,15 +83,28 @@ Departures EngineDepartures::mark(const EnginePage& before, const EnginePage& no
     queued_share_ += (1.0 - departures_kept) * (queued - queued_share_);
     if (queued_share_ < least_queued_share) return {};
     double moved = 0.0;
-    for (auto bucket = first_tokens.rbegin(); bucket != first_tokens.rend() && left > 0.0; ++bucket) {
+    double moved_most_ms = 0.0;
+    double served = 0.0;
+    double served_ms = 0.0;
+    for (auto bucket = first_tokens.rbegin(); bucket != first_tokens.rend(); ++bucket) {
         const double recent = first_tokens_[bucket->first];
-        const double count = left < recent ? bucket->second * left / recent : bucket->second;
+        const double count = left <= 0.0     ? 0.0
+                             : left < recent ? bucket->second * left / recent
+                                             : bucket->second;
+        const double low = std::next(bucket) != first_tokens.rend() ? std::next(bucket)->first : 0.0;
+        const double high = std::max(low, std::min(bucket->first, sum_ms));
+        const double served_share = 1.0 - quotient(count, bucket->second);
         bucket->second -= count;
         moved += count;
+        moved_most_ms += count * high;
+        served += bucket->second;
+        served_ms += bucket->second * std::lerp(low, high, served_share / 2.0);
         left -= recent;
     }
-    if (moved > 0.0) first_tokens[HUGE_VAL] += moved;
-    return {refused, moved * std::max(0.0, output() - aborted_output())};
+    if (moved <= 0.0) return {refused};
+    first_tokens[HUGE_VAL] += moved;
+    return {refused, moved * std::max(0.0, output() - aborted_output()), moved,
+            std::max(sum_ms * moved / (moved + served), std::min(sum_ms - served_ms, moved_most_ms))};
 }
 
 }  // namespace dynaplan::wire

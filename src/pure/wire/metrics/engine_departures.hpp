@@ -10,15 +10,18 @@ namespace dynaplan::wire {
 
 // Between two pages.
 struct Departures {
-    double refused = 0.0;     // clients that got an error for leaving, with or without a first token
-    double cut_tokens = 0.0;  // that the begun ones would have needed to finish
+    double refused = 0.0;       // clients that got an error for leaving, with or without a first token
+    double cut_tokens = 0.0;    // that the begun ones would have needed to finish
+    double first_tokens = 0.0;  // that no client got,
+    double ttft_ms = 0.0;       // and the sum of their TTFTs
 };
 
 class EngineDepartures {
 public:
     // `first_tokens` has the TTFTs between the pages, by their upper bound. Those that no client got move to
     // an infinite one.
-    Departures mark(const EnginePage& before, const EnginePage& now, std::map<double, double>& first_tokens);
+    Departures mark(const EnginePage& before, const EnginePage& now, std::map<double, double>& first_tokens,
+                    double sum_ms);
 
 private:
     [[nodiscard]] double count_refused(const EnginePage& before, const EnginePage& now);

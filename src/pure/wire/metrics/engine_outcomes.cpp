@@ -59,6 +59,8 @@ void add_counts(std::optional<LatencyCounts>& sum, const std::optional<LatencyCo
         sum->by_bound[fits ? bound : HUGE_VAL] += count;
     }
     sum->sum_ms += more->sum_ms;
+    sum->departed += more->departed;
+    sum->departed_ms += more->departed_ms;
     sum->bucketless = sum->bucketless || more->bucketless;
 }
 
@@ -120,9 +122,15 @@ EngineOutcome OutcomeReader::read(const EnginePage& before, const EnginePage& no
     const auto increase = [&](Quantity q) { return increase_between(before, now, q); };
     EngineOutcome out;
     if (role != Role::prefill || !now.engine->decode_has_ttft) out.ttft = first_tokens(before, now);
-    const Departures left =
-        out.ttft && role == Role::decode ? departures_.mark(before, now, out.ttft->by_bound) : Departures{};
+    const Departures left = out.ttft && role == Role::decode
+                                ? departures_.mark(before, now, out.ttft->by_bound, out.ttft->sum_ms)
+                                : Departures{};
     out.cut_tokens = left.cut_tokens;
+    if (out.ttft) {
+        out.ttft->departed = left.first_tokens;
+        out.ttft->departed_ms = left.ttft_ms;
+    }
+    if (now.engine->counts_preemption_at_once) out.preempted = increase(preemptions);
     // An engine that counts first tokens when their request ends would make them look overdue.
     if (out.ttft && !now.total(pass_seconds)) out.pending = level(now, waiting);
     if (role == Role::decode && now.request_itl_buckets.size() > 1 && now.total(request_itl_seconds))
@@ -172,6 +180,7 @@ std::vector<EventBody> FleetOutcomes::add(const std::string& worker_id, Role rol
     add_counts(itl_, outcome.itl);
     add_counts(request_itl_, outcome.request_itl);
     abandoned_[role] += outcome.abandoned.value_or(0.0);
+    preempted_ += outcome.preempted;
     if (outcome.rejected) rejected_ = rejected_.value_or(0.0) + *outcome.rejected;
     if (outcome.pending) {
         Pending& last = pending_[role].try_emplace(worker_id, Pending{0.0, now, now}).first->second;
@@ -198,6 +207,11 @@ std::vector<EventBody> FleetOutcomes::close(Seconds now) {
         latency.request_itl = histogram_from(request_itl, 0.0);
     if (const double abandoned = std::exchange(abandoned_, {})[first]; abandoned > 0.0)
         latency.abandoned = abandoned;
+    if (const auto& counts = ttft[first]; counts && counts->departed > 0.0) {
+        latency.departed = counts->departed;
+        latency.departed_ms = counts->departed_ms;
+    }
+    if (preempted_ > 0.0) latency.preempted = std::exchange(preempted_, 0.0);
     std::vector<EventBody> events;
     if (latency.ttft || latency.itl) events.emplace_back(std::move(latency));
     if (rejected_)

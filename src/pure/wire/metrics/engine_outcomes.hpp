@@ -17,6 +17,8 @@ struct LatencyCounts {
     std::map<double, double> by_bound;
     double sum_ms = 0.0;
     bool bucketless = false;  // only the count and the sum are known, so bounds of other engines do not apply
+    double departed = 0.0;    // observations whose clients had left
+    double departed_ms = 0.0;
 };
 
 // What the requests of one engine got between two scrapes. An empty member is not measured.
@@ -28,6 +30,7 @@ struct EngineOutcome {
     std::optional<LatencyCounts> request_itl{};  // the mean of each request that ended
     std::optional<double> abandoned{};           // stopped pending without a first token
     double cut_tokens = 0.0;  // that were not generated, because their clients left the queue
+    double preempted = 0.0;   // began a pause that `itl` does not include yet
 };
 
 class OutcomeReader {
@@ -76,6 +79,7 @@ private:
     std::optional<LatencyCounts> itl_;
     std::optional<LatencyCounts> request_itl_;
     PerRole<double> abandoned_;
+    double preempted_ = 0.0;
     std::optional<double> rejected_;  // stays once seen, so that the events cover all of the time
     PerRole<std::map<std::string, Pending>> pending_;
     double decode_ttft_ms_ = 0.0;  // the latest mean

@@ -96,6 +96,7 @@ struct EngineTraits {
     bool decode_has_ttft =
         false;       // a decode engine gets each request at once, and so measures its whole TTFT
     int digits = 0;  // significant digits of its counters; 0: exact
+    bool counts_preemption_at_once = false;  // and not with the request's next token
 };
 
 // Counted for the whole server, and also before its engine has seen a request.

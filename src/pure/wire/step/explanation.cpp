@@ -194,10 +194,9 @@ std::string outcomes_sentence(const CapacityResult& capacity, const std::optiona
     if (capacity.estimated_attainment)
         out +=
             " (the estimate for this role over 10 minutes: " + percent(*capacity.estimated_attainment) + ")";
-    if (m->ttft) out += ", mean TTFT is " + brief(*m->ttft);
-    if (m->itl) out += ", mean ITL is " + brief(*m->itl);
+    out += mean_latencies(*m, ", ");
     if (const std::string range = attainment_range(*m); !range.empty())
-        out += "; a target lies between two histogram bounds, so the true attainment may be " + range;
+        out += "; histograms do not show single requests, so the true attainment may be " + range;
     return out + ".";
 }
 
@@ -373,6 +372,18 @@ std::string capacity_clause(const RoleWhy& y, const CapacityResult& capacity) {
     if (capacity.rps_min && capacity.rps_max)
         out += "; between " + brief(*capacity.rps_min) + " and " + brief(*capacity.rps_max);
     return out + ")";
+}
+
+std::string mean_latencies(const MeasuredOutcomes& m, const std::string& separator) {
+    constexpr double wide_factor = 1.05;
+    std::string out;
+    if (m.ttft) out += separator + "mean TTFT is " + brief(*m.ttft);
+    if (const auto departed = std::llround(m.departed.value_or(0.0)); m.ttft && departed > 0)
+        out += " (without " + pluralized(departed, "client") + " that gave up waiting)";
+    if (m.itl) out += separator + "mean ITL is " + brief(*m.itl);
+    if (m.itl && m.itl_max && *m.itl_max > wide_factor * *m.itl)
+        out += " (up to " + brief(*m.itl_max) + " if preempted requests are still waiting)";
+    return out;
 }
 
 std::string attainment_range(const MeasuredOutcomes& m) {

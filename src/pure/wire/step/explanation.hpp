@@ -36,6 +36,8 @@ struct ExplanationContext {
 [[nodiscard]] std::string capacity_clause(const RoleWhy&, const CapacityResult&);
 // "56% to 100%" if the histograms leave that much doubt, and else empty.
 [[nodiscard]] std::string attainment_range(const MeasuredOutcomes&);
+// The mean TTFT and ITL that are known, each after `separator`.
+[[nodiscard]] std::string mean_latencies(const MeasuredOutcomes&, const std::string& separator);
 // A clause that names RoleWhy::missing_capability and the setting that supplies it.
 [[nodiscard]] std::string missing_capability_text(Role, const RoleWhy&);
 // One text for a hot engine, for a slow engine, and for each symptom that scaling does not cure.

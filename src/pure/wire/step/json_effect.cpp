@@ -216,6 +216,8 @@ void json_fields(auto& field, Is<MeasuredOutcomes> auto& m) {
     field("requests", m.requests);
     field("ttft_ms", m.ttft, FieldRule::if_set);
     field("itl_ms", m.itl, FieldRule::if_set);
+    field("itl_max_ms", m.itl_max, FieldRule::if_set);
+    field("departed", m.departed, FieldRule::if_set);
     field("attainment", m.attainment, FieldRule::if_set);
     field("attainment_min", m.attainment_min, FieldRule::if_set);
     field("attainment_max", m.attainment_max, FieldRule::if_set);

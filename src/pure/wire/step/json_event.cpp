@@ -169,6 +169,9 @@ void json_fields(auto& field, Is<LatencyObserved> auto& e) {
     field("request_itl", e.request_itl, FieldRule::if_set);
     field("pending", e.pending, FieldRule::if_set);
     field("abandoned", e.abandoned, FieldRule::if_set);
+    field("departed", e.departed, FieldRule::if_set);
+    field("departed_ms", e.departed_ms, FieldRule::if_set);
+    field("preempted", e.preempted, FieldRule::if_set);
     field("from_engines", e.from_engines, FieldRule::if_set);
 }
 

@@ -33,8 +33,7 @@ std::string outcome_summary(const RoleWhy& why, const CapacityResult& capacity,
     if (const std::string range = measured ? attainment_range(*measured) : ""; !estimated && !range.empty())
         out += " (" + range + ")";
     out += ", and the target is " + brief(slo_attainment) + "%";
-    if (measured && measured->ttft) out += "; mean TTFT is " + brief(*measured->ttft);
-    if (measured && measured->itl) out += "; mean ITL is " + brief(*measured->itl);
+    if (measured) out += mean_latencies(*measured, "; ");
     return out + '.';
 }
 

@@ -254,3 +254,45 @@ TEST_CASE("evidence: the engines' rejections leave a gateway's figures alone, an
         CHECK_FALSE(s.evidence.rejected_rps().has_value());
     }
 }
+
+TEST_CASE("evidence: clients that left are misses, and are not in the mean TTFT") {
+    LatencyObserved latency = served({400.0, 5000.0, 7000.0});
+    latency.departed = 2.0;
+    latency.departed_ms = 12'000.0;
+    Source s;
+    s.run(60, latency);
+    CHECK(s.measured().ttft.value().count() == doctest::Approx(400.0));
+    CHECK(s.measured().departed == 120.0);
+    CHECK(s.attainment() == doctest::Approx(1.0 / 3.0));
+    latency.departed = 1e300;
+    s.run(60, latency);
+    CHECK_FALSE(s.measured().ttft);
+}
+
+TEST_CASE("evidence: the ITL has a range while a preempted request may be waiting") {
+    LatencyObserved latency = served({400.0});
+    latency.itl = histogram_of(std::vector<double>(10, 80.0));
+    LatencyObserved preempting = latency;
+    preempting.preempted = 1.0;
+    Source s;
+    s.run(30, latency);
+    CHECK_FALSE(s.measured().itl_max);
+    s.run(1, preempting);
+    s.run(29, latency);
+    CHECK(s.measured().itl == Millis{80.0});
+    CHECK(s.measured().itl_max.value().count() == doctest::Approx(80.0 + 30'000.0 / 600.0));
+    s.run(60, latency);
+    CHECK_FALSE(s.measured().itl_max);
+}
+
+TEST_CASE("evidence: the late requests of a congestion are also its slow ones") {
+    Source s;
+    for (const double factor : {1.0, 3.0}) {
+        LatencyObserved latency = served(std::vector<double>(10, 400.0 * factor));
+        latency.itl = latency.request_itl = histogram_of(std::vector<double>(10, 50.0 * factor));
+        s.run(30, latency);
+    }
+    CHECK(s.attainment() == doctest::Approx(0.5));
+    CHECK(s.measured().attainment_min.value() == doctest::Approx(0.25));
+    CHECK(s.measured().attainment_max.value() == doctest::Approx(0.5));
+}

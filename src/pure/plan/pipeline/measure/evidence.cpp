@@ -13,6 +13,7 @@ constexpr double queue_gone_s = 20.0;        // without a waiting request; the e
 constexpr double max_itl_excess = 1.1;     // measured over estimated; less comes from how means are weighted
 constexpr double least_ended_share = 0.5;  // of the requests that started in time; fewer show an earlier time
 constexpr double narrow_requests = 10.0;   // in one bucket show that the ITLs spread less than it does
+constexpr double least_answered = 0.5;     // requests; less is an error of the estimated departures
 
 constexpr double max_count = 1e12;  // keeps sums finite
 
@@ -42,6 +43,7 @@ void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig
         open_.itl_ms += bounded_count(e.itl->sum_ms);
         open_.slow_tokens += bounded_count(count_above(*e.itl, config.itl).max);
     }
+    open_.preempted += bounded_count(e.preempted.value_or(0.0));
     if (e.request_itl) {
         const double ended = bounded_count(count_of(*e.request_itl));
         const Bounded slow = count_above(*e.request_itl, config.itl);
@@ -69,7 +71,10 @@ void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig
     const Millis waited = Seconds{e.from_engines ? share_s : 0.0};
     const Bounded late = count_above(*e.ttft, config.ttft - waited);
     open_.first_tokens += served;
-    open_.ttft_ms += bounded_count(e.ttft->sum_ms + served * waited.count());
+    const double departed = std::min(served, bounded_count(e.departed.value_or(0.0)));
+    open_.departed += departed;
+    open_.ttft_ms += bounded_count(e.ttft->sum_ms - bounded_count(e.departed_ms.value_or(0.0)) +
+                                   (served - departed) * waited.count());
     // These no longer count as overdue: they were rejected, or have had their first token before.
     const double abandoned = bounded_count(e.abandoned.value_or(0.0));
     first_tokens_ += served + abandoned;
@@ -178,39 +183,56 @@ void Evidence::resume() {
     can_wake_since_ = before.can_wake_since_;
 }
 
+// A request counts at its first token, and gets the ITL of the time after that. So in a congestion, the same
+// requests miss both targets.
+Bounded Evidence::count_in_time(const Interval& sum) const {
+    const Seconds decoding = Millis{ratio(sum.itl_ms, sum.first_tokens)} + Seconds{max_step_s};
+    Bounded prompt;     // requests that met the TTFT target
+    Bounded estimated;  // and also the ITL target, by the engines' passes
+    double late_and_slow = 0.0;
+    const auto fast_share = [&sum](double slow) { return 1.0 - std::min(1.0, ratio(slow, sum.ended)); };
+    for (auto first = closed_.begin(); first != closed_.end(); ++first) {
+        Interval next;
+        for (auto later = first; later != closed_.end() && later->end - first->end <= decoding; ++later) {
+            next.decodes += later->decodes;
+            next.slow_tokens += later->decodes * later->slow_share;
+            next.ended += later->ended;
+            next.slow += later->slow;
+        }
+        const Bounded opposite{first->late.max, first->late.likely, first->late.min};
+        for (const auto bound : {&Bounded::min, &Bounded::likely, &Bounded::max}) {
+            const double count = std::max(0.0, first->requests - opposite.*bound);
+            prompt.*bound += count;
+            estimated.*bound += count * (1.0 - ratio(next.slow_tokens, next.decodes));
+        }
+        late_and_slow += first->late.likely * ratio(next.slow, next.ended, ratio(sum.slow, sum.ended));
+    }
+    if (sum.ended <= 0.0 || sum.ended < least_ended_share * (sum.first_tokens - sum.late.min))
+        return estimated;
+    // The two kinds of misses are at least independent, and at most the same requests.
+    const double requests = std::max(sum.requests, prompt.max);
+    const double fast = requests * fast_share(sum.slow);
+    return {prompt.min * fast_share(sum.slow_max),
+            std::max(prompt.likely * fast_share(sum.slow),
+                     std::min({prompt.likely - (requests - fast) + late_and_slow, prompt.likely, fast})),
+            std::min(prompt.max, requests * fast_share(sum.slow_min))};
+}
+
 std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
     const bool latency = latency_until_ >= now;
     if (!latency && !rejected_rps() && !waiting_.prefill && !waiting_.decode) return std::nullopt;
     Interval sum;
-    Bounded good;
+    Millis paused{0.0};
     for (const Interval& i : closed_) {
         sum.late.min += i.late.min;
+        paused += i.preempted * (now - i.end + Seconds{i.seconds});
         for (const auto member :
              {&Interval::seconds, &Interval::requests, &Interval::first_tokens, &Interval::ttft_ms,
               &Interval::tokens, &Interval::itl_ms, &Interval::rejected, &Interval::ended, &Interval::slow,
-              &Interval::slow_min, &Interval::slow_max})
+              &Interval::slow_min, &Interval::slow_max, &Interval::departed})
             sum.*member += i.*member;
     }
-    // A request counts at its first token, and gets the ITL of the time after that.
-    const Seconds decoding = Millis{ratio(sum.itl_ms, sum.first_tokens)} + Seconds{max_step_s};
-    const bool itl_measured =
-        sum.ended > 0.0 && sum.ended >= least_ended_share * (sum.first_tokens - sum.late.min);
-    for (auto first = closed_.begin(); first != closed_.end(); ++first) {
-        double tokens = 0.0;
-        double slow = 0.0;
-        for (auto later = first; later != closed_.end() && later->end - first->end <= decoding; ++later) {
-            tokens += later->decodes;
-            slow += later->decodes * later->slow_share;
-        }
-        const Interval& i = *first;
-        const auto in_time = [&](double late, double slow_requests) {
-            const double slow_share =
-                itl_measured ? std::min(1.0, slow_requests / sum.ended) : ratio(slow, tokens);
-            return std::max(0.0, i.requests - late) * (1.0 - slow_share);
-        };
-        good = {good.min + in_time(i.late.max, sum.slow_max), good.likely + in_time(i.late.likely, sum.slow),
-                good.max + in_time(i.late.min, sum.slow_min)};
-    }
+    const Bounded good = count_in_time(sum);
     MeasuredOutcomes m;
     m.window = Seconds{std::min(outcome_window_s, std::round(sum.seconds))};
     m.requests = std::max(sum.requests + sum.rejected, good.max);
@@ -218,7 +240,10 @@ std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
     if (waiting_.prefill || waiting_.decode)
         m.waiting = waiting_.prefill.value_or(0.0) + waiting_.decode.value_or(0.0);
     if (!latency) return m;
-    if (sum.first_tokens > 0.0) m.ttft = Millis{sum.ttft_ms / sum.first_tokens};
+    const double answered = sum.first_tokens - sum.departed;
+    if (answered > std::min(sum.departed, least_answered)) m.ttft = Millis{sum.ttft_ms / answered};
+    if (sum.departed > 0.0) m.departed = sum.departed;
+    if (sum.tokens > 0.0 && paused > Millis{0.0}) m.itl_max = (Millis{sum.itl_ms} + paused) / sum.tokens;
     if (sum.tokens > 0.0) m.itl = Millis{sum.itl_ms / sum.tokens};
     // Without a TTFT histogram, nothing counts the requests that were served.
     if (m.requests > 0.0 && !arrived_.empty()) {

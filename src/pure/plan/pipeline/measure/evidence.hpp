@@ -81,16 +81,20 @@ private:
         double slow_max = 0.0;
         double unspread = 0.0;       // of `ended`: their histogram shows only the mean,
         double unspread_slow = 0.0;  // which is above the target
+        double departed = 0.0;       // of `first_tokens`; `ttft_ms` leaves them out
+        double preempted = 0.0;
         template <class Archive>
         void archive(Archive& a) {
             a(end, seconds, requests, late, first_tokens, ttft_ms, tokens, itl_ms, slow_tokens, slow_share,
               rejected, Dropped<double>{}, decodes);
             a.added(ended, slow);
             if constexpr (Archive::reading) slow_min = slow_max = slow;
-            a.added(slow_min, slow_max, unspread, unspread_slow);
+            a.added(slow_min, slow_max, unspread, unspread_slow, departed, preempted);
         }
     };
     [[nodiscard]] double count_overdue(double pending, TimePoint now, Seconds target);
+    // The requests of the closed intervals that met both targets.
+    [[nodiscard]] Bounded count_in_time(const Interval& sum) const;
 
     Interval open_;
     std::vector<Interval> closed_;                       // oldest first
