@@ -35,6 +35,8 @@ class Figures:
     ttft_ms: Pair
     itl_ms: Pair
     attainment: Pair  # 0 to 1
+    attainment_range: tuple[float, float]  # as stated
+    load: Pair  # replicas
 
     def cells(self) -> list[str]:
         """For COLUMNS."""
@@ -95,11 +97,27 @@ def take_samples(deployment: BaseDeployment, rate: float, shape: Shape) -> list[
     return samples
 
 
+def completed_rate(samples: list[Sample], shape: Shape) -> float:
+    """Requests/s. This is the true capacity of a replica that is always full."""
+    first, last = samples[0], samples[-1]
+    return (last.tokens - first.tokens) / (last.at - first.at) / shape.osl
+
+
+def client_ttft_ms(sample: Sample, load: Load) -> float:
+    """Of the requests that got their first token in the window. Behind a growing queue, those that arrive in it wait longer."""
+    window_s = sample.measured.get("window_s", 60)
+    return load.summary([r for r in load.requests if 0 <= sample.at - r.sent - r.ttft_ms / 1000 < window_s]).mean("ttft_ms")
+
+
 def figures_of(samples: list[Sample], load: Load, true_capacity: float) -> Figures:
     windows = [(sample.measured, load.counted(sample.at - sample.measured.get("window_s", 60), sample.at)) for sample in samples]
+    rate = mean((stated_rate(sample.explanation), len(load.sent(sample.at - 60, sample.at).requests) / 60) for sample in samples)
+    low, high = (statistics.fmean(stated.get(key, math.nan) for stated, _ in windows) for key in ("attainment_min", "attainment_max"))
     return Figures(
-        rate=mean((stated_rate(sample.explanation), len(load.sent(sample.at - 60, sample.at).requests) / 60) for sample in samples),
+        rate=rate,
+        load=mean((number(r"the load is ([\d.]+) replica", sample.explanation), rate.measured / true_capacity) for sample in samples),
+        attainment_range=(low, high),
         capacity=mean((stated_capacity(sample.explanation), true_capacity) for sample in samples),
-        ttft_ms=mean((stated.get("ttft_ms"), client.mean("ttft_ms")) for stated, client in windows),
+        ttft_ms=mean((sample.measured.get("ttft_ms"), client_ttft_ms(sample, load)) for sample in samples),
         itl_ms=mean((stated.get("itl_ms"), client.mean("itl_ms")) for stated, client in windows),
         attainment=mean((stated.get("attainment"), client.attainment) for stated, client in windows))

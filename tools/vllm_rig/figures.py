@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 
 from base_rig.device import Device
-from base_rig.figures import PLAIN, Figures, figures_of, take_samples
+from base_rig.figures import PLAIN, Figures, completed_rate, figures_of, take_samples
 from base_rig.fleet import FIRST_PORT, ROUND_ROBIN
 from base_rig.load import Shape
 from base_rig.probe import call
@@ -28,6 +28,7 @@ class Scenario:
     engine: Engine = Engine()
     replicas: int = 1
     paused: bool = False  # One more replica is paused, and the router goes on using it.
+    always_full: bool = False  # The true capacity is then what the replica completes.
 
 
 SCENARIOS = {
@@ -36,6 +37,7 @@ SCENARIOS = {
     "prefix": Scenario(2, LARGE_PREFIX, CHEAP_CONTEXT),
     "prefix-fills-cache": Scenario(2, LARGE_PREFIX, PREFIX_FILLS_CACHE),
     "preemption": Scenario(0.4, LONG_OUTPUT, SMALL_CACHE),
+    "kv-overload": Scenario(0.6, LONG_OUTPUT, SMALL_CACHE, always_full=True),
     "small-batch": Scenario(0.9, engine=SMALL_BATCH),
     "impatient": Scenario(2.6, replace(PLAIN, patience_s=2), SMALL_BATCH),
     "paused": Scenario(2.4, paused=True),
@@ -55,4 +57,5 @@ def measure(deployment: Deployment, scenario: Scenario) -> Figures:
         load.run(scenario.rate, 20, scenario.shape)
         if (answer := call("POST", FIRST_PORT, "/pause"))[0] != 200:
             raise ChildProcessError(f"vLLM answered POST /pause with {answer}")
-    return figures_of(take_samples(deployment, scenario.rate, scenario.shape), load, truth)
+    samples = take_samples(deployment, scenario.rate, scenario.shape)
+    return figures_of(samples, load, completed_rate(samples, scenario.shape) if scenario.always_full else truth)

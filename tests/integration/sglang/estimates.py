@@ -5,7 +5,8 @@ import math
 import statistics
 from dataclasses import dataclass, replace
 
-from base_rig.figures import PLAIN, Figures, Pair, Sample, figures_of, take_samples
+from base_rig.device import Device
+from base_rig.figures import PLAIN, Figures, Pair, Sample, completed_rate, figures_of, take_samples
 from base_rig.load import Load, Shape
 from base_rig.routed import TTFT_MS
 from rig import Rig
@@ -41,13 +42,14 @@ SCENARIOS = {
     "fpm": Scenario(1.1, engine=Engine(fpm=True)),
     "mixed-chunk": Scenario(1.5, engine=Engine(timer=True, mixed_chunk=True)),
     "unstreamed": Scenario(1.2, replace(PLAIN, stream=False)),
+    "prefix": Scenario(1.4, replace(PLAIN, isl=6200, shared_prefix=6000), Engine(device=Device(context_token_ms=0.0002))),
     # A minute has about 12 requests, so one of them is 8 points.
     "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000, bounds=Bounds(attainment_points=(-9, 5))),
     # The KV use that the engine reaches is a mean over a few long requests.
     "kv-overload": Scenario(0.6, replace(PLAIN, isl=60, osl=120), Engine(kv_tokens=960, timer=True), always_full=True,
                             bounds=Bounds(capacity=(0.8, 1.15))),
-    # The engine's TTFT includes the clients that have left, and their prompts make it look dearer.
-    "impatient": Scenario(2.4, replace(PLAIN, patience_s=2), SMALL_BATCH, bounds=Bounds(capacity=(0.7, 1.1), ttft_ms=1.6)),
+    # The prompts of the clients that have left make a request look dearer.
+    "impatient": Scenario(2.4, replace(PLAIN, patience_s=2), SMALL_BATCH, bounds=Bounds(capacity=(0.7, 1.1))),
     "queue-limit": Scenario(2.4, engine=replace(SMALL_BATCH, flags=("--max-queued-requests", "1"))),
 }
 
@@ -55,21 +57,13 @@ SCENARIOS = {
 def truth(scenario: Scenario, samples: list[Sample], load: Load) -> float:
     if not scenario.always_full:
         return true_capacity(scenario.engine, scenario.shape, load.itl_target_ms)
-    first, last = samples[0], samples[-1]
-    return (last.tokens - first.tokens) / (last.at - first.at) / scenario.shape.osl
+    return completed_rate(samples, scenario.shape)
 
 
 def with_estimated_attainment(figures: Figures, last: Sample, load: Load) -> Figures:
     """FPMs have no latencies, so Dynaplan estimates the attainment of the whole run."""
     stated = last.state["attainment"]["decode"]["value"]
     return replace(figures, attainment=Pair(stated, load.sent(0, last.at).attainment))
-
-
-def with_ttft_by_first_token(figures: Figures, samples: list[Sample], load: Load) -> Figures:
-    """Behind a growing queue, the requests that become overdue in a window wait longer than those that get their first token in it."""
-    windows = [[request for request in load.requests if 0 <= sample.at - request.sent - request.ttft_ms / 1000 < 60] for sample in samples]
-    measured = statistics.fmean(load.summary(window).mean("ttft_ms") for window in windows)
-    return replace(figures, ttft_ms=Pair(figures.ttft_ms.stated, measured))
 
 
 def expect_total_latency(rig: Rig, figures: Figures, samples: list[Sample], tolerance: float) -> None:
@@ -89,8 +83,6 @@ def compare(scenario: Scenario, rig: Rig) -> None:
     figures, bounds = figures_of(samples, rig.load, truth(scenario, samples, rig.load)), scenario.bounds
     if scenario.engine.fpm:
         figures = with_estimated_attainment(figures, samples[-1], rig.load)
-    if scenario.always_full:
-        figures = with_ttft_by_first_token(figures, samples, rig.load)
     if not scenario.shape.stream:
         figures = replace(figures, attainment=Pair(figures.attainment.stated, math.nan))
     rig.cells = figures.cells()
@@ -99,6 +91,8 @@ def compare(scenario: Scenario, rig: Rig) -> None:
     low, high = bounds.capacity
     rig.expect(f"capacity is {low:.0%} to {high:.0%} of the truth",
                low <= figures.capacity.stated / figures.capacity.measured <= high, figures.capacity.cell(".2f"))
+    if scenario.shape.shared_prefix:
+        rig.expect_near("load", figures.load.stated, figures.load.measured, 0.2)
     if not scenario.shape.stream:
         expect_total_latency(rig, figures, samples, bounds.itl_ms)
         return

@@ -63,7 +63,7 @@ const char* first_not_finite(const DiagnosticsReport& r) {
         return "a diagnostic";
     if (const auto& m = r.measured;
         m && !all_finite(m->window, m->requests, m->ttft, m->itl, m->attainment, m->attainment_min,
-                         m->attainment_max, m->waiting, m->rejected_rps))
+                         m->attainment_max, m->waiting, m->rejected_rps, m->departed, m->itl_max))
         return "a measured outcome";
     const auto sound = [](const Hold& hold) { return all_finite(hold.since, hold.deadline); };
     return std::ranges::all_of(r.holds, sound) ? nullptr : "a hold";
