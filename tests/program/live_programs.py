@@ -169,7 +169,7 @@ class LiveCase(unittest.TestCase):
 
     def engines(self, bind: str = "tcp://127.0.0.1:*") -> str:
         """Two engines that are too slow for their target, at 20 times their pace; their address."""
-        program = self.start(Program(self.dynaplan, "publish", self.recording, "--bind", bind, "--speed", "20"))
+        program = self.start(Program(self.dynaplan, "publish", self.recording, "--bind", bind, "--speed", "20", "--wait", "600"))
         return program.out.until(r"(tcp://\S+)")
 
     def planner(self, bus: str = "", *more: str, listen: str = "127.0.0.1:0") -> Planner:
