@@ -20,3 +20,5 @@ test('release_0_4_0_test', find_program('python3'), args: [files('release_0_4_0_
   suite: 'integration', timeout: 120)
 test('pipeline_18_test', find_program('python3'), args: [files('pipeline_18_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
+test('release_0_5_0_test', find_program('python3'), args: [files('release_0_5_0_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 300)
