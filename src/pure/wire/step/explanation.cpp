@@ -300,8 +300,9 @@ std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bo
     const bool resized = s.recommend.reason != Reason::no_change && s.recommend.replicas == s.hold.replicas;
     if (!s.pools.empty() && !resized) return pool_detail(s);
     if (!s.pools.empty()) from = s.recommend.replicas + Replicas{grows ? -1 : 1};
-    // Where the recommendation points elsewhere, a minimum, a maximum or a budget made the change.
-    const Replicas asked = s.recommend.replicas + y.unavailable;
+    // A minimum, a maximum or a budget made a change that goes further than the policy, or the other way.
+    const bool further = grows ? s.limit.replicas > s.hold.replicas : s.limit.replicas < s.hold.replicas;
+    const Replicas asked = further && s.pools.empty() ? from : s.recommend.replicas + y.unavailable;
     const Reason reason = (grows ? asked > from : asked < from) ? s.recommend.reason : s.limit.reason;
     if (reason == Reason::latency_breach && s.breach) return "one engine has " + breach_text(*s.breach);
     if (grows && asked > from && s.trial && s.trial->replicas > Replicas{0}) return trial_clause(*s.trial);

@@ -130,7 +130,7 @@ TEST_CASE("explanation: the detail of a change gives its cause") {
     Stages& s = why.stages.emplace();
     s.demand = {DemandBasis::measured, 2.5, 3.0};
     s.capacity.utilization = 0.8;
-    s.recommend = s.limit = {Replicas{4}, Reason::scale_up};
+    s.recommend = s.hold = s.limit = {Replicas{4}, Reason::scale_up};
     CHECK(detail(4) == "forecast load of 3 replicas, at 80% utilization");
     s.recommend.reason = Reason::backlog;
     CHECK(detail(4) == "requests are queued");
@@ -143,4 +143,24 @@ TEST_CASE("explanation: the detail of a change gives its cause") {
     s.limit.reason = Reason::minimum_applied;
     why.clamps = {ClampStage::minimum};
     CHECK(detail(4) == "the minimum replica count applies [minimum]");
+}
+
+TEST_CASE("explanation: a bound that moves the count further than the load does is the cause") {
+    RoleWhy why;
+    why.ready = Replicas{4};
+    Stages& s = why.stages.emplace();
+    s.demand = {DemandBasis::measured, 2.5, 3.0};
+    s.capacity.utilization = 0.8;
+    const auto detail = [&](std::int64_t target, Reason bound) {
+        s.limit = {Replicas{target}, bound};
+        return wire::change_detail(Role::decode, why, Replicas{target});
+    };
+    s.recommend = s.hold = {Replicas{6}, Reason::scale_up};
+    CHECK(detail(9, Reason::minimum_applied) == "the minimum replica count applies");
+    CHECK(detail(5, Reason::maximum_applied).starts_with("forecast load"));
+    s.recommend = s.hold = {Replicas{2}, Reason::scale_down};
+    CHECK(detail(1, Reason::budget_capped) == "the GPU budget is exhausted");
+    CHECK(detail(3, Reason::minimum_applied).starts_with("forecast load"));
+    s.hold.replicas = why.ready;  // the scale-down would have waited
+    CHECK(detail(2, Reason::maximum_applied).find("maximum") != std::string::npos);
 }
