@@ -19,11 +19,20 @@ def start_pair(rig: Rig) -> None:
 def lose_worker(rig: Rig, *, crash: bool) -> None:
     start_pair(rig)
     rig.load.run(1, 3, Shape(osl=200), even=True)
+
+    def workers() -> set[str]:
+        return {engine["worker_id"] for engine in rig.planner.state()["engines"]}
+
+    def counts_agree() -> bool:
+        return rig.planner.replicas()["ready"] == len(workers()) == rig.fleet.size()
+
+    before = workers()
     rig.fleet.remove(crash=crash)
     rig.load.run(0.6, 35)
     rig.snapshot("lost")
-    state = rig.planner.state()
-    rig.expect("the worker leaves", rig.planner.replicas()["ready"] == len(state["engines"]) == rig.fleet.size(), rig.planner.replicas())
+    rig.expect("the worker leaves", bool(before - workers()), workers())
+    # A replacement may still be starting.
+    rig.expect("counts the workers that run", wait_for(counts_agree, 60), rig.planner.replicas())
     rig.load.run(1.6, 50)
     rig.snapshot("end")
     rig.expect("scales up afterwards", rig.fleet.size() >= 2, f"{rig.scheduler.decisions}, {rig.planner.replicas()}")
