@@ -364,7 +364,7 @@ paths:
         At most 100 events are kept, in the journal and the store. 409 means that the name is in the configuration. See docs/guides/schedules.md.
       security: [{}, {token: []}]
       parameters: &schedule_name
-        - {name: name, in: path, required: true, schema: {type: string, pattern: '^[a-z0-9][a-z0-9_.-]{0,126}$'}}
+        - {name: name, in: path, required: true, schema: {type: string, pattern: '^[a-z0-9][a-z0-9_-]{0,62}$'}}
       requestBody:
         required: true
         content:

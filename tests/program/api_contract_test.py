@@ -155,6 +155,9 @@ class Contract(LiveCase):
         for status, name in ((200, "a"), (404, "a"), (409, "day")):
             self.expect(status, planner, "DELETE", "/v1/schedules/" + name)
         self.assertEqual(self.expect(200, planner, "GET", "/v1/schedules")["schedules"][1]["state"], "ended")
+        pattern = self.document.plain["paths"]["/v1/schedules/{name}"]["put"]["parameters"][0]["schema"]["pattern"]
+        for name in ("a-b_c", "a.b", "a" * 63, "a" * 64):
+            self.expect(200 if re.fullmatch(pattern, name) else 422, planner, "PUT", "/v1/schedules/" + name, event)
 
     def test_0_gateway_figures(self) -> None:
         (self.folder / "token").write_text("s3cret")
