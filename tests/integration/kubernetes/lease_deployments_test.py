@@ -69,7 +69,7 @@ class ManyLeases(DeploymentsCase):
     def test_the_benchmark_prints_its_figures(self):
         result = self.run_tool(sys.executable, "tests/integration/kubernetes/many_models.py", self.dynaplan,
                                "--models=2", "--pods=2", "--others=5", "--seconds=5", "--targets=urls")
-        self.assertRegex(result.stdout, r"(?s)update leases: [0-9.]+\n.*requests a second: [0-9.]+\npeak memory: [0-9]+ MB")
+        self.assertRegex(result.stdout, r"(?s)update leases: [0-9.]+\n.*requests a second: [0-9.]+\nCPU: .*\npeak memory: [0-9]+ MB")
 
 
 class SharedBudget(DeploymentsCase):
