@@ -108,8 +108,7 @@ class Guide(ActionCase):
 
 class Updates(ActionCase):
     def test_replicas_with_more_gpus_under_a_tight_budget(self):
-        window_s = 15  # When faster engines take over, the load reads too low for a few ticks.
-        self.install(budget=7, chat=4, entry={"max_endpoint": 4}, settings={"scale_down_window_s": window_s})
+        self.install(budget=7, chat=4, entry={"max_endpoint": 4})
         with self.step():
             self.kubelet.startup_s = math.inf
             self.kubectl("set resources deployment/chat --limits=nvidia.com/gpu=2")
@@ -117,7 +116,7 @@ class Updates(ActionCase):
         self.assertEqual((self.counts.now["chat"], self.rows()["chat"]["gpus"]), (4, 6))
         with self.step():
             self.restart()
-        with self.step(ticks=WINDOW_TICKS + window_s):
+        with self.step():
             self.kubelet.startup_s = 2
             self.kubectl("rollout status deployment/chat")
             until(lambda: self.placed_gpus("chat") <= 6, "the pods fit the budget")
