@@ -76,7 +76,7 @@ public:
                    const auto& why = report->why.role[role];
                    return why && why->stages &&
                           std::ranges::any_of(why->stages->pools, [](const PoolResult& pool) {
-                              return pool.unavailable > Replicas{0};
+                              return pool.unavailable > Replicas{0} || pool.reason == PoolReason::unavailable;
                           });
                });
     }
@@ -174,8 +174,8 @@ public:
             if (member.tenant.deployment.acknowledges_when_ready)
                 donor_s = std::max(donor_s, member.allowed_s() / 2.0);
         }
-        // An overdue replica counts as gone when it is cancelled. If it starts just then, it stays for one
-        // step.
+        // A replica that is overdue, or ordered from a pool without stock, counts as gone when it is
+        // cancelled. If it starts just then, it stays for one step.
         const bool excused =
             std::exchange(has_overdue_, std::ranges::any_of(members_, &Member::has_unavailable));
         const bool lasts = std::exchange(was_above_, available < 0.0);
