@@ -16,6 +16,14 @@ from fake_models import QUICK, Models  # noqa: E402
 DYNAPLAN, PICTURES = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2])
 del sys.argv[1:3]
 ROWS = "[...document.querySelectorAll('#targets[open] tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent).join('|'))"
+# A card shrinks when a neighbor appears, and its chart is drawn again only later.
+WIDTH_BEFORE_A_REDRAW = """(() => {
+  const style = document.getElementById('panels').style;
+  style.paddingLeft = '50%';
+  const width = document.documentElement.scrollWidth;
+  style.paddingLeft = '';
+  return width;
+})()"""
 
 
 class Targets(unittest.TestCase):
@@ -35,6 +43,8 @@ class Targets(unittest.TestCase):
                 self.assertNotRegex(browser.text("#figures"), "attainment|target of")
                 self.assertIn("no targets are set", browser.text("#totals"))
                 self.assertLessEqual(browser.ask("document.documentElement.scrollWidth"), width)
+                browser.until("document.querySelector('#panels .chart[data-drawn]') !== null")
+                self.assertLessEqual(browser.ask(WIDTH_BEFORE_A_REDRAW), width)
                 browser.picture(PICTURES / picture, whole_page=True)
                 self.assertEqual(browser.complaints, [])
         models.run("control", "measure_only=false", "ttft=0.5")
