@@ -7,6 +7,7 @@ import subprocess
 import sys
 
 from harness.case import slow
+from harness.proxy import Fault, FaultProxy
 from harness.support import ROOT, until
 from lease_case import LEASE, LeaseCase, ids, leads
 
@@ -43,6 +44,14 @@ class Election(LeaseCase):
         for segment in first.folder.glob("journal/**/*.journal"):
             subprocess.run([self.dynaplan, "replay", segment], check=True, capture_output=True)
         self.replica(3, folder=first.folder).err.until("resuming from journal/replica-2/")
+
+    def test_a_release_without_an_answer_is_logged(self):
+        proxy = self.closing(FaultProxy(self.api))
+        planner = self.leader(ENDLESS, env={"KUBECONFIG": self.kubeconfig(cluster={"server": proxy.url})})
+        proxy.choose = lambda method, path: Fault(delay_s=3600) if "/leases/" in path else None
+        self.assertEqual(planner.stop(), 0)
+        self.assertIn("within 2 s", planner.err.until("could not release the Lease"))
+        self.assertEqual(self.holder(), "dynaplan-0")
 
     def test_a_deleted_lease_is_restored_with_its_decision(self):
         first, second = self.leader(ENDLESS), self.standby(ENDLESS)

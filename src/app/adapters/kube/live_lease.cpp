@@ -118,12 +118,16 @@ public:
     void set_candidate(bool candidate) override { local_->set_candidate(candidate); }
 
     void stop(std::function<void()> done) override {
-        constexpr milliseconds release_timeout{1000};
+        static constexpr std::chrono::seconds release_timeout{2};
         stopping_ = true;
         on_stopped_ = std::move(done);
         stop_timer_.expires_after(release_timeout);
         stop_timer_.async_wait([this, alive = std::weak_ptr{alive_}](const boost::system::error_code& error) {
-            if (!error && !alive.expired()) stop_local();
+            if (error || alive.expired()) return;
+            if (!election_.released())
+                spdlog::warn("could not release the {} within {} s; the next leader waits until it expires",
+                             name_, release_timeout.count());
+            stop_local();
         });
         step();
     }
