@@ -39,7 +39,7 @@ RemovalOrder::RemovalOrder(std::span<const Pod> pods) {
 }
 
 std::optional<Replicas> RemovalOrder::unready_removed_first(const GraphPool& pool) const {
-    if (removes_unready_first(pool)) return std::nullopt;
+    if (removes_unready_first(pool) && !pool.has_old_replicas) return std::nullopt;
     if (pool.serving == 0) return Replicas{pool.replicas};
     // A serving replica that the list does not show may have the highest index.
     if (!has_indexed_pods(pool) || std::ssize(ready_) < pool.serving) return Replicas{0};

@@ -2,6 +2,7 @@
 //
 // ReplicaSets and Grove's PodCliques remove the pods that are not ready first. StatefulSets, LeaderWorkerSets
 // and Grove's scaling groups remove the highest index, ready or not. An unknown kind may do the same.
+// During an update, a Deployment shrinks each of its ReplicaSets, also if only the old one has ready pods.
 #pragma once
 
 #include <cstdint>

@@ -71,6 +71,16 @@ TEST_CASE("removal order: a workload has the order of its kind") {
     CHECK(of("StatefulSet") == Replicas{0});
 }
 
+TEST_CASE("removal order: during an update, a lower count removes old pods that serve") {
+    GraphPool pool;
+    pool.component_kind = "Deployment";
+    pool.replicas = 8;
+    pool.has_old_replicas = true;
+    CHECK(RemovalOrder{}.unready_removed_first(pool) == Replicas{8});
+    pool.serving = 6;
+    CHECK(RemovalOrder{}.unready_removed_first(pool) == Replicas{0});
+}
+
 TEST_CASE("removal order: a ready count that may include a draining replica is not used") {
     const auto counts = [](const std::string& kind, int wanted, int ready) {
         const nlohmann::json object{
