@@ -97,7 +97,7 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Repo
         RoleTick& tick = reports[role].tick = tick_of(role, in, reports[role].market);
         tick.released = released;
         tick.backlog_share = std::clamp(ratio(-upstream_requests, work.prefill.requests), 0.0, 1.0);
-        if (closes && !whole) s.demand.restart(elapsed, tick);
+        if (closes && !whole) s.demand.restart(work[role], tick);
         if (!closes || !whole) continue;
         if (const auto arrivals =
                 s.demand.measure(work[role], upstream_requests, s.meter.cost(), tick, config_)) {

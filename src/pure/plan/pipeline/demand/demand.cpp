@@ -39,11 +39,12 @@ std::optional<double> fixed_gain(Role role, const PlannerConfig& config) {
 
 }  // namespace
 
-void DemandStage::restart(Seconds gap, const RoleTick& tick) {
-    skip(gap.count());
-    silent_ = tick.fleet.engines == 0;
+void DemandStage::restart(const Work& gap, const RoleTick& tick) {
+    skip(gap.elapsed);
+    // Engines from a checkpoint count as reporting, but their next report does not cover the restart.
+    silent_ = tick.fleet.engines == 0 || gap.reports <= 0.0;
     carried_ = {};
-    carried_.elapsed = (tick.now - tick.fleet.heard_at.value_or(tick.now)).count();
+    if (!silent_) carried_.elapsed = (tick.now - tick.fleet.heard_at.value_or(tick.now)).count();
 }
 
 void DemandStage::skip(double seconds) {

@@ -58,7 +58,7 @@ public:
                                     const PlannerConfig&);
     [[nodiscard]] Demand run(const RoleTick&, const TrafficAdvice&, const PlannerConfig&) const;
     // Takes an interval about which nothing is known.
-    void restart(Seconds gap, const RoleTick&);
+    void restart(const Work& gap, const RoleTick&);
     // The unit of load has changed.
     void scale(double factor);
     // Of the last days, as a mean of minutes.

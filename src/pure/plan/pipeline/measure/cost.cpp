@@ -51,6 +51,13 @@ double evident_fixed_cost(const model::PassFit& fit, const Work& mix) {
     return evident ? sure_fixed_share * fit.fixed() : 0.0;
 }
 
+// Engines that have become faster than the model run more passes, and each has a lower fixed cost. The old
+// one would leave none of their time for work.
+double spent_share_of_fixed(const Work& w) {
+    const double share = ratio(w.modelled, w.predicted, 1.0);
+    return share * distinct_pace_factor < 1.0 ? share : 1.0;
+}
+
 double prompt_time(const model::PassFit& fit, double tokens, double context, double pass_tokens) {
     const double chunks = std::max(1.0, std::ceil(ratio(tokens, pass_tokens)));
     return chunks * fit({tokens / chunks, tokens / chunks * context});
@@ -247,7 +254,8 @@ Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slowe
         return Limited{std::clamp(steeper, line.seconds, max_doubt * line.seconds), line.by, line.batch};
     };
     double constant = fixed;
-    double rest = w.busy + per_decode * w.cut - fixed * (w.passes - own_passes * w.prompt_passes) +
+    double rest = w.busy + per_decode * w.cut -
+                  spent_share_of_fixed(w) * fixed * (w.passes - own_passes * w.prompt_passes) +
                   bends[0] * (decodes - w.first_bend) + bends[1] * (decodes - w.second_bend);
     Limited least = bent(constant, rest);
     for (std::size_t i = 0; i < bends.size(); ++i) {

@@ -11,13 +11,12 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double stall_factor = 4.0;           // times the prediction; noise stays well below this
-constexpr double stall_least_s = 0.25;         // shorter delays are ordinary jitter
-constexpr double assumed_output = 256.0;       // tokens, until a request has been counted
-constexpr double peak_expiry_s = 240.0;        // a stray batch is forgotten within twice this time
-constexpr double distinct_pace_factor = 1.15;  // engines of one kind, and errors of the model, differ less
-constexpr double least_slowdown = 0.5;         // bounds what an engine that seems fast is trusted with
-constexpr double skewed_share = 1.15;          // of an even share of the requests; more than chance gives
+constexpr double stall_factor = 4.0;      // times the prediction; noise stays well below this
+constexpr double stall_least_s = 0.25;    // shorter delays are ordinary jitter
+constexpr double assumed_output = 256.0;  // tokens, until a request has been counted
+constexpr double peak_expiry_s = 240.0;   // a stray batch is forgotten within twice this time
+constexpr double least_slowdown = 0.5;    // bounds what an engine that seems fast is trusted with
+constexpr double skewed_share = 1.15;     // of an even share of the requests; more than chance gives
 constexpr double max_skewed_share = 1.5;  // a router that prefers an engine moves on when it is this busy
 constexpr double sticky_share = 2.0;      // more is traffic that sticks to the engine
 constexpr double least_own_share = 0.01;  // of a request's context is not shared
