@@ -99,6 +99,10 @@ TEST_CASE("pools: a move costs no replica that the load needs") {
     }
 }
 
+TEST_CASE("pools: a slow replica stays while the others cannot carry the load") {
+    CHECK(first_safety_limit(run(pooled_deployment(335), {})).value_or("") == "");
+}
+
 TEST_CASE("a move is a rise of one pool and a fall of another") {
     Deployment deployment{0};
     deployment.pools = {{{"a"}}, {{"b"}}};

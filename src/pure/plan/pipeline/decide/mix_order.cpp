@@ -121,7 +121,7 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
                              [&](std::size_t i) { return offers[i].kept_price / offers[i].pace; });
     // The plan can lag behind a jump of the load.
     const double planned = std::min(wanted.unrounded - replica_rounding, capacity_of(offers, plan));
-    const double need = std::min(std::max(planned, load - replica_rounding), capacity_of(offers, kept));
+    const double need = std::max(std::min(planned, capacity_of(offers, kept)), load - replica_rounding);
     const double fewest =
         std::min(wanted.least[replica_resource], amounts_of(offers, kept)[replica_resource]);
     for (const std::size_t i : leaving) {
