@@ -93,8 +93,20 @@ TEST_CASE("pool changes: hours after a change of speed, the mix costs little mor
     });
     const double mean = std::reduce(ratios.begin(), ratios.end()) / static_cast<double>(ratios.size());
     MESSAGE("mean ", mean, ", above 1.05: ", std::ranges::count_if(ratios, [](double r) { return r > 1.05; }),
-            " of ", ratios.size());
+            " of ", ratios.size(), ", highest ", std::ranges::max(ratios));
     CHECK(mean <= 1.05);
+}
+
+TEST_CASE("pool changes: a pool that became faster while it was empty does not spoil the model") {
+    PooledFleet fleet{{offered("a", 1.44, 0, 2.49), offered("b", 5.19, 20)}};
+    fleet.load = 14.9;
+    fleet.run(1800);
+    REQUIRE(fleet.ready(0) == 0);
+    fleet.pools[0].slowdown = 1.02;
+    fleet.pools[1].slowdown = 1.1;
+    fleet.run(hour_s);
+    CHECK(fleet.ready(1) == 0);
+    CHECK(fleet.ready(0) <= 20);
 }
 
 TEST_CASE("pool changes: without pools too, engines that become much faster give up their spare replicas") {

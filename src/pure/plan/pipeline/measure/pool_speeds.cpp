@@ -10,13 +10,18 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double young_gain = 0.5;  // of an interval, until the speed is known
+constexpr double young_gain = 0.5;        // of an interval, until the speed is known
+constexpr double least_absence_s = 60.0;  // a shorter one is a pause between requests
 constexpr double longest_wait_s = 86400.0;
 constexpr double changed_model_factor = 1.25;  // refits change the time of one pass by less
 constexpr double max_slowdown = 100.0;         // bounds what a broken report can do, in both directions
 constexpr double unequal_speed_factor = 1.15;  // closer speeds do not show what the router does
 constexpr double routing_requests = 2000.0;    // the memory of the routing; leaves an error of 3%
 constexpr double least_routing_requests = 300.0;
+
+bool has_changed(double factor) {
+    return factor > 0.0 && std::max(factor, 1.0 / factor) >= changed_model_factor;
+}
 
 bool measured(const PoolSpeed& pool) { return pool.seconds > 0.0 && pool.predicted > 0.0; }
 
@@ -55,6 +60,11 @@ void PoolSpeeds::close(double elapsed, const model::FleetPassModel& model) {
 
 void PoolSpeeds::learn_speeds() {
     const auto error = [](const PoolSpeed& pool) { return pool.seconds / (pool.predicted * pool.slowdown); };
+    // A pool that comes back with another speed must not teach the model under its old one.
+    for (PoolSpeed& pool : pools_) {
+        if (measured(pool) && pool.idle_s > least_absence_s && has_changed(error(pool)))
+            pool.relearning = PoolSpeed::convincing_intervals;
+    }
     const PoolSpeed* anchor = nullptr;
     for (const PoolSpeed& pool : pools_) {
         if (measured(pool) && (pool.current() || !any_current_) &&
@@ -90,7 +100,7 @@ void PoolSpeeds::age(double elapsed, const model::FleetPassModel& model) {
         if (measured(pool)) pool.modelled_s = modelled;
         // The running pools have become slower or faster, and the model with them.
         const double change = ratio(modelled, pool.modelled_s, 1.0);
-        if (!(change > 0.0) || std::max(change, 1.0 / change) < changed_model_factor) continue;
+        if (!has_changed(change)) continue;
         pool.slowdown = std::clamp(pool.slowdown / change, 1.0 / max_slowdown, max_slowdown);
         pool.least_slowdown /= change;
         pool.modelled_s = modelled;
