@@ -58,6 +58,15 @@ double spent_share_of_fixed(const Work& w) {
     return share * distinct_pace_factor < 1.0 ? share : 1.0;
 }
 
+// A scraped engine rarely has passes without prompts, so their fit can be from before it became faster. That
+// shows when the recent passes, with their prompts, took less time than it gives for their decodes alone.
+const model::PassFit& fit_for_mean_passes(const model::PassModel& model, const Work& mix) {
+    const model::PassFit& fit = model.for_mean_decode();
+    const double decodes_s = mix.passes * fit({0.0, 0.0, mix.decodes / mix.passes, mix.kv / mix.passes});
+    const bool outdated = decodes_s > distinct_pace_factor * mix.busy && model.with_prefill().ready();
+    return outdated ? model.with_prefill() : fit;
+}
+
 double prompt_time(const model::PassFit& fit, double tokens, double context, double pass_tokens) {
     const double chunks = std::max(1.0, std::ceil(ratio(tokens, pass_tokens)));
     return chunks * fit({tokens / chunks, tokens / chunks * context});
@@ -153,7 +162,7 @@ Repricing Cost::repriced_from(const Cost& before, const Work& mix, double mean_b
 }
 
 void Cost::update_decode(const model::PassModel& model, const Work& mix, double pass) {
-    const model::PassFit& fit = averaged ? model.for_mean_decode() : model.for_decode();
+    const model::PassFit& fit = averaged ? fit_for_mean_passes(model, mix) : model.for_decode();
     // Pages show the time of a prompt's chunks before their tokens, and that passes for a fixed cost.
     const bool chunked = prompt_tokens > unchunked_share * limits.pass_tokens;
     const double least = std::max(least_idle_pass(mix), chunked ? 0.0 : evident_fixed_cost(fit, mix));
@@ -254,13 +263,13 @@ Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slowe
         return Limited{std::clamp(steeper, line.seconds, max_doubt * line.seconds), line.by, line.batch};
     };
     double constant = fixed;
-    double rest = w.busy + per_decode * w.cut -
-                  spent_share_of_fixed(w) * fixed * (w.passes - own_passes * w.prompt_passes) +
-                  bends[0] * (decodes - w.first_bend) + bends[1] * (decodes - w.second_bend);
+    const double spent = spent_share_of_fixed(w);
+    double rest = w.busy + per_decode * w.cut - spent * fixed * (w.passes - own_passes * w.prompt_passes) +
+                  spent * bends[0] * (decodes - w.first_bend) + spent * bends[1] * (decodes - w.second_bend);
     Limited least = bent(constant, rest);
     for (std::size_t i = 0; i < bends.size(); ++i) {
         constant += bends[i] * model::PassFit::bend_batches[i];
-        rest -= bends[i] * decodes;
+        rest -= spent * bends[i] * decodes;
         if (const Limited next = bent(constant, rest); next.seconds < least.seconds) least = next;
     }
     return least;
