@@ -50,7 +50,7 @@ class Election(LeaseCase):
         planner = self.leader(ENDLESS, env={"KUBECONFIG": self.kubeconfig(cluster={"server": proxy.url})})
         proxy.choose = lambda method, path: Fault(delay_s=3600) if "/leases/" in path else None
         self.assertEqual(planner.stop(), 0)
-        self.assertIn("within 2 s", planner.err.until("could not release the Lease"))
+        planner.err.until("could not release the Lease .* within 2 s")
         self.assertEqual(self.holder(), "dynaplan-0")
 
     def test_a_deleted_lease_is_restored_with_its_decision(self):
