@@ -44,7 +44,7 @@ SCENARIOS = {
     "unstreamed": Scenario(1.2, replace(PLAIN, stream=False)),
     "prefix": Scenario(1.4, replace(PLAIN, isl=6200, shared_prefix=6000), Engine(device=Device(context_token_ms=0.0002))),
     # A minute has about 12 requests, so one of them is 8 points.
-    "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000, bounds=Bounds(attainment_points=(-9, 5))),
+    "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000, bounds=Bounds(attainment_points=(-9, 9))),
     # The KV use that the engine reaches is a mean over a few long requests.
     "kv-overload": Scenario(0.6, replace(PLAIN, isl=60, osl=120), Engine(kv_tokens=960, timer=True), always_full=True,
                             bounds=Bounds(capacity=(0.8, 1.15))),
