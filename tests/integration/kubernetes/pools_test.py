@@ -89,7 +89,8 @@ class WorkloadPools(NodeCase):
     def test_a_scale_down_removes_the_idle_pod_of_its_pool(self) -> None:
         self.create_pool("llm", 2, room=2)
         self.create_pool("llm-b", 2, room=2)
-        self.idle_pods, self.rate = {list(self.vllm)[0], list(self.vllm)[-1]}, 6  # one of each pool
+        self.idle_pods = {list(self.vllm)[0], list(self.vllm)[-1]}  # one of each pool
+        self.rate = 20  # At a lower rate, a busy pod sometimes has no request when it is scraped.
         busy = self.vllm.keys() - self.idle_pods
         pools = [pool(name, 1, min_replicas=1) for name in ("llm", "llm-b")]
         planner = self.serve_pools(pools, {"kubernetes.pod_deletion_cost": True, "max_gpu_budget": 4},
