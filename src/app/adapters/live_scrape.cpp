@@ -173,8 +173,10 @@ private:
     void take_pods(List& list) {
         const std::vector<wire::Pod>* pods = pods_.of(list.entry);
         if (pods == nullptr)
-            return reject_list(list, "the pods of " + list.entry.workload.value_or("") +
-                                         " are unknown; allow list and watch on pods, or name a service");
+            return reject_list(
+                list,
+                "the pods of " + list.entry.workload.value_or("") +
+                    " are unknown; if the API server is up, allow list and watch on pods, or name a service");
         const discovery::PodTargets found = discovery::pod_targets(*pods, target_options(list.entry));
         warn(list, found.problem);
         take_list(list, found.targets);

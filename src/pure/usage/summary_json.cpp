@@ -54,7 +54,8 @@ void write_baseline(wire::JsonWriter& w, const std::string& name, const std::str
 std::string note_of(Mark mark, const Summary& summary) {
     switch (mark) {
         case Mark::below_setting:
-            return "the attainment is below slo_attainment, so fewer GPU-hours are no saving";
+            return "the attainment is below slo_attainment, so any saving came at the cost of missed "
+                   "requests";
         case Mark::attainment_unknown: return "the attainment of most requests is unknown";
         case Mark::too_short: return "less than a day is too short for a comparison";
         case Mark::advice_below_setting:
