@@ -23,6 +23,7 @@ from stored_test import DECISION_FIELDS, HERE, Learned, Restarted
 
 FOLDER = HERE / "release-0.5.0"
 SHA256 = "a16a13de519ef9cad1d6674bb9b890b1c37f6ebb102f8569bb72967d6410fc05"
+PIPELINE_20_SHA256 = "1fdff8a99185a0c2d8e9e07ad9608d9298d571e20b97699dcc62db5f9e929484"
 WRITTEN_HOUR = 499_666  # 2027-01-01T10:00Z
 # Segment 1 follows a rotation, and segment 3 a restart, which drops the limits and the measured outcomes.
 ROTATED, RESTARTED = "000000000001.journal", "000000000003.journal"
@@ -141,6 +142,18 @@ class Offline(WithCopy):
                 if "written by policy pipeline revision 19; now running" not in warnings:
                     self.assertEqual(summary["effects_verified"], learned.effects)
                     self.assertEqual(sum(self.replay(segment)["effects_verified"] for segment in segments), learned.effects)
+
+    def test_the_revision_of_the_release_is_unchanged_and_verifies(self):
+        files = sorted((HERE / "v10-pipeline-20").rglob("*.xz"))
+        self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), PIPELINE_20_SHA256)
+        for name, reports, effects in (("chat", 416, 156), ("code", 380, 155), ("long", 139, 173)):
+            with self.subTest(name):
+                result = json.loads(self.dynaplan("replay", *self.unpack(f"v10-pipeline-20/{name}"), "--json"))
+                summary, warnings = result["summary"], " ".join(result["warnings"])
+                self.assertEqual((result["problems"], result["differences"], summary["fpm"]["taken"]), ([], [], reports))
+                self.assertNotRegex(warnings, LOST)
+                if "written by policy pipeline revision 20; now running" not in warnings:
+                    self.assertEqual(summary["effects_verified"], effects)
 
     def test_the_journal_of_the_budget_verifies_from_each_checkpoint(self):
         segments = self.segments("journal/_budget")
