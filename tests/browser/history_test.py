@@ -45,9 +45,10 @@ class History(unittest.TestCase):
 
         def is_recorded() -> bool:
             (model,) = planner.call("GET", "/v1/history?lines")[1]["deployments"]
-            lines = {line["name"]: line["v"] for line in model["lines"]}
-            return "attainment" in lines and 2 in lines["ready"]
-        until(is_recorded, "two replicas are recorded")
+            lines = {line["name"]: zip(line["t"], line["v"]) for line in model["lines"]}
+            times_ms = [t for t, ready in lines.get("ready", []) if ready == 2]
+            return "attainment" in lines and bool(times_ms) and times_ms[-1] - times_ms[0] > 15_000
+        until(is_recorded, "a whole step has two replicas")  # The next planner adds to the last step.
         planner.stop()
         stopped = time.time()
         url = models.serve().url + "/deployments/chat/"
@@ -58,7 +59,7 @@ class History(unittest.TestCase):
             (row,) = browser.until(ROWS)
             self.assertRegex(" | ".join(row), r"1 → 2 \| .+ \| #0 acknowledged \| .*minimum")
             lines = browser.ask(LINES)
-            self.assertEqual((lines["ready"][-1], lines["decision"]), (2, [2]))
+            self.assertEqual((max(filter(None, lines["ready"])), lines["decision"]), (2, [2]))
             self.assertTrue(any(lines["load"]) and any(lines["attainment"]))
             choose(browser, "900")
             browser.until("document.querySelector('#replicas .chart')?.layout?.width > 1000 && !location.search")
