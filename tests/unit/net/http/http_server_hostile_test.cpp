@@ -191,6 +191,9 @@ TEST_CASE("hostile: thousands of requests in one go are answered one by one with
     std::string many;
     for (int i = 0; i < 5000; ++i) many += "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
     client->send(many);
-    REQUIRE(f.until([&] { return f.server.counts().requests == 5000; }));
+    // Each batch has its own time limit, because sanitizers make the whole too slow for one.
+    for (unsigned count = 500; count <= 5000; count += 500)
+        REQUIRE(f.until([&] { return f.server.counts().requests >= count; }));
+    CHECK(f.server.counts().requests == 5000);
     REQUIRE(f.until([&] { return count_of(client->received, "fine") == 5000; }));
 }
