@@ -143,7 +143,7 @@ class Offline(WithCopy):
                     self.assertEqual(summary["effects_verified"], learned.effects)
                     self.assertEqual(sum(self.replay(segment)["effects_verified"] for segment in segments), learned.effects)
 
-    def test_the_revision_of_the_release_is_unchanged_and_verifies(self):
+    def test_revision_20_is_unchanged_and_verifies(self):
         files = sorted((HERE / "v10-pipeline-20").rglob("*.xz"))
         self.assertEqual(hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest(), PIPELINE_20_SHA256)
         for name, reports, effects in (("chat", 416, 156), ("code", 380, 155), ("long", 139, 173)):
