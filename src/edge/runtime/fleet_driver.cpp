@@ -135,15 +135,27 @@ bool FleetDriver::lowers(const port::FleetTargets& targets) const {
     return false;
 }
 
+bool FleetDriver::changes_paused_role(const port::FleetTargets& targets) const {
+    const PerRole<bool>& paused = service_.planner().config().paused;
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+        if (paused[targets[i].role] && targets[i].replicas && targets[i].replicas != observed_[i].replicas)
+            return true;
+    }
+    return false;
+}
+
 void FleetDriver::apply(const decision::DecisionRecord& record) {
     const DecisionId id = record.decision_id;
     port::FleetTargets targets = targets_of(record.prefill, record.decode, record.pools);
     // The load, the counts and the costs may all have changed since a previous leader decided. So its
     // decision must not remove replicas, and is checked against the budgets.
     const bool inherited = admitted_.id != id;
-    const auto outdated = [this, inherited, targets] { return inherited && lowers(targets); };
-    static const port::FleetOutcome dropped{Kind::failed,
-                                            "it predates this leader and would remove replicas"};
+    const auto outdated = [this, inherited, targets]() -> std::optional<port::FleetOutcome> {
+        if (inherited && lowers(targets))
+            return {{Kind::failed, "it predates this leader and would remove replicas"}};
+        if (changes_paused_role(targets)) return {{Kind::not_ready, "Scaling is paused."}};
+        return std::nullopt;
+    };
     bool costs_known = !inherited;
     for (std::size_t i = 0; i < targets.size(); ++i) {
         if (!observed_[i].replicas) return;  // the fleet has not been read yet
@@ -158,7 +170,7 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
     const std::size_t pools = service_.planner().config().pools.size();
     if (record.pools.size() != pools || std::cmp_not_equal(std::ranges::count_if(targets, has_count), pools))
         return finish(id, {Kind::failed, "it was made for another list of pools"});
-    if (outdated()) return finish(id, dropped);
+    if (const auto dropped = outdated()) return finish(id, *dropped);
     if (!costs_known && grows_past_budget(targets))
         return finish(id, {Kind::failed, "it exceeds the budget at the current cost of a replica"});
     applying_ = true;
@@ -169,7 +181,7 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
                  [this, id, same_term, outdated](const port::FleetOutcome& outcome) {
                      applying_ = false;
                      if (same_term())
-                         finish(id, outcome.kind == Kind::failed && outdated() ? dropped : outcome);
+                         finish(id, outcome.kind == Kind::failed ? outdated().value_or(outcome) : outcome);
                      reconcile();
                  });
 }

@@ -58,6 +58,7 @@ private:
     [[nodiscard]] std::optional<port::FleetRefusal> refusal_of(const port::FleetTargets&) const;
     [[nodiscard]] bool grows_past_budget(const port::FleetTargets&) const;
     [[nodiscard]] bool lowers(const port::FleetTargets&) const;
+    [[nodiscard]] bool changes_paused_role(const port::FleetTargets&) const;
     void apply(const decision::DecisionRecord&);
     void finish(DecisionId, const port::FleetOutcome&);
     void settle(DecisionId, bool applied);

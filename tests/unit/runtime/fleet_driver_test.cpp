@@ -94,6 +94,36 @@ TEST_CASE("fleet driver: a decision is applied once and settled by the fleet's a
     }
 }
 
+TEST_CASE("fleet driver: a pause stops a decision that has not been written yet") {
+    DriverRig rig;
+    rig.run_until_order();
+    REQUIRE(rig.fleet.orders.at(0).may_write());
+    REQUIRE(rig.service.reconfigure({{"pause_decode", true}}));
+    CHECK_FALSE(rig.fleet.orders.at(0).may_write());
+    rig.fleet.answer(Kind::failed);
+    CHECK(rig.warnings == std::vector<std::string>{"decision 0: not_ready: Scaling is paused."});
+
+    REQUIRE(rig.service.reconfigure({{"pause_decode", false}}));
+    rig.run_until_order();
+    CHECK(rig.fleet.orders.at(1).may_write());
+}
+
+TEST_CASE("fleet driver: a paused role does not stop the decisions of the other role") {
+    PlannerConfig config = decode_config();
+    config.mode = Mode::disagg;
+    config.paused.prefill = true;
+    Rig rig{config};
+    FakeFleet fleet;
+    FleetDriver driver{rig.service, fleet, [](bool, const std::string&) {}};
+    rig.service.start(true);
+    rig.service.take(BusChanged{true});
+    for (const Role role : all_roles) driver.observe({role, Replicas{0}, Replicas{0}, false, Gpus{1}});
+    rig.run(20.0, {}, 0);
+    driver.reconcile();
+    CHECK(fleet.orders.at(0).targets.at(1).replicas == Replicas{1});
+    CHECK(fleet.orders.at(0).may_write());
+}
+
 TEST_CASE("fleet driver: an order carries the costs from the time of the decision") {
     DriverRig rig;
     rig.service.on_change = nullptr;
