@@ -14,16 +14,37 @@ namespace {
 
 constexpr double isl = 1000.0;
 constexpr double osl = 200.0;
-constexpr double fixed_s = 8e-3;                       // of a pass on 1 GPU
-constexpr double request_s = osl * 2e-4 + isl * 2e-5;  // of all passes of one request
+constexpr double fixed_s = 8e-3;  // of a pass on 1 GPU
+constexpr double prompt_s = isl * 2e-5;
+constexpr double decode_s = 2e-4;
+constexpr double request_s = osl * decode_s + prompt_s;  // of all passes of one request
+constexpr auto slots = static_cast<double>(batch_slots);
 constexpr double unit_rps = (1.0 - fixed_s / itl_s) / request_s;
 constexpr double patience_s = 5.0;
 
 double speed_of(const Pod& pod) { return static_cast<double>(pod.version.gpus); }
 
-double most_rps(const Pod& pod) {
-    const auto slots = static_cast<double>(batch_slots);
-    return speed_of(pod) * slots / (osl * fixed_s + slots * request_s);
+double most_rps(const Pod& pod) { return speed_of(pod) * slots / (osl * fixed_s + slots * request_s); }
+
+// The batch grows only by the requests that start, and shrinks only by those that have had their tokens.
+void run(Pod& pod, double arrivals, double seconds) {
+    constexpr int steps = 20;
+    constexpr double most_prompt_share =
+        0.9;  // of the time; the chunks of prompts share passes with the batch
+    const double gpu_s = speed_of(pod) * seconds / steps;
+    for (int i = 0; i < steps; ++i) {
+        pod.queue += arrivals / steps;
+        const double started = std::min({pod.queue, slots - pod.batch, most_prompt_share * gpu_s / prompt_s});
+        pod.queue -= started;
+        pod.batch += started;
+        const double passes = (gpu_s - started * prompt_s) / (fixed_s + pod.batch * decode_s);
+        const double busy_share = std::min(1.0, pod.batch);
+        pod.done.passes += busy_share * passes;
+        pod.done.seconds += busy_share * seconds / steps;
+        pod.done.requests += started;
+        pod.done.decodes += pod.batch * passes;
+        pod.batch -= pod.batch * passes / osl;
+    }
 }
 
 bool is_active(const Pod& pod) { return !pod.foreign && !pod.gone_at; }
@@ -96,13 +117,19 @@ void Model::serve(double seconds, sim::Random& random) {
     double most = 0.0;
     for (const Pod& pod : pods) most += in_service(pod) ? most_rps(pod) : 0.0;
     const double arrivals = load * unit_rps * seconds;
-    const double offered = queue + std::max(0.0, arrivals + std::sqrt(arrivals) * random.normal());
-    const double served = std::min(offered, most * seconds);
-    queue = std::min(offered - served, patience_s * most);
+    const double arrived = std::max(0.0, arrivals + std::sqrt(arrivals) * random.normal());
+    const double waiting = std::exchange(queue, 0.0);
     for (Pod& pod : pods) {
-        const double share = in_service(pod) ? most_rps(pod) / most : 0.0;
-        pod.rate = share * served / seconds;
-        pod.queue = share * queue;
+        pod.done = {};
+        if (!in_service(pod)) {
+            pod.batch = pod.queue = 0.0;
+            continue;
+        }
+        const double share = most_rps(pod) / most;
+        pod.queue = share * waiting;
+        run(pod, share * arrived, seconds);
+        pod.queue = std::min(pod.queue, patience_s * most_rps(pod));
+        queue += pod.queue;
     }
 }
 
@@ -175,25 +202,17 @@ std::vector<wire::Pod> Model::selected_pods(double now) const {
     return selected;
 }
 
-FpmArrived report_of(const Pod& pod, double seconds, std::int64_t counter, sim::Random& random) {
+FpmArrived report_of(const Pod& pod, std::int64_t counter, sim::Random& random) {
     ForwardPass mean;
     mean.counter_id = counter;
-    PassTotals totals;
-    if (pod.rate > 0.0) {
-        const double pass_s = fixed_s / (speed_of(pod) - pod.rate * request_s);
-        const double batch = pod.rate * osl * pass_s;
-        const double requests = pod.rate * seconds;
-        const double passes = seconds / pass_s * std::min(1.0, batch);
-        const double moment = std::round(batch + std::sqrt(batch) * random.normal());
-        const auto slots = static_cast<double>(batch_slots);
-        totals = {.passes = passes,
-                  .seconds = passes * pass_s,
-                  .requests = requests,
-                  .prompt_tokens = requests * isl,
-                  .decodes = requests * osl,
-                  .kv_tokens = requests * osl * (isl + osl / 2.0),
-                  .running = pod.queue >= 1.0 ? slots : std::clamp(moment, 0.0, slots)};
-        mean.wall_time = pass_s;
+    PassTotals totals = pod.done;
+    if (const double passes = totals.passes; passes > 0.0) {
+        const double batch = totals.decodes / passes;
+        const double moment = std::round(pod.batch + std::sqrt(pod.batch) * random.normal());
+        totals.prompt_tokens = totals.requests * isl;
+        totals.kv_tokens = totals.decodes * (isl + osl / 2.0);
+        totals.running = pod.queue >= 1.0 ? slots : std::clamp(moment, 0.0, slots);
+        mean.wall_time = totals.seconds / passes;
         mean.scheduled.num_prefill_requests = 1;
         mean.scheduled.sum_prefill_tokens = std::max(1LL, std::llround(totals.prompt_tokens / passes));
         mean.scheduled.num_decode_requests = std::max(1LL, std::llround(batch));

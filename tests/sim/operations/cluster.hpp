@@ -34,8 +34,9 @@ struct Pod {
     double crashes_until = 0.0;
     bool foreign = false;  // of a canary, or of the other side of blue/green
     bool ready = false;
-    double rate = 0.0;  // of the requests that it takes
+    double batch = 0.0;
     double queue = 0.0;
+    PassTotals done{};  // in the last call of serve()
 
     [[nodiscard]] bool serves() const { return ready && !gone_at; }
 };
@@ -87,7 +88,7 @@ private:
     void terminate(Pod&, double now) const;
 };
 
-// What the scrape of an engine shows after this time.
-FpmArrived report_of(const Pod&, double seconds, std::int64_t counter, sim::Random&);
+// What the scrape of an engine shows.
+FpmArrived report_of(const Pod&, std::int64_t counter, sim::Random&);
 
 }  // namespace dynaplan::operations

@@ -301,7 +301,7 @@ private:
                 model.serve(scrape_s, world_.noise);
             }
             if (!process_) continue;
-            process_->step(scrape_s);
+            process_->step();
             for (const Model& model : world_.models) {
                 if (timeline_) note_tick(model);
                 check_pause(model);

@@ -93,7 +93,7 @@ void ModelPlanner::read_cluster() {
     driver.observe(read);
 }
 
-void ModelPlanner::scrape(double seconds) {
+void ModelPlanner::scrape() {
     std::map<std::string, std::int64_t> gone = std::exchange(engines_, {});
     for (const Pod& pod : model_.pods) {
         if (!(model_.scrapes_service ? model_.in_service(pod) : pod.serves()) ||
@@ -102,7 +102,7 @@ void ModelPlanner::scrape(double seconds) {
         if (!gone.contains(pod.name)) service.take(EngineJoined{Role::decode, {pod.name, 0}, {}});
         engines_[pod.name] = gone[pod.name] + 1;
         gone.erase(pod.name);
-        service.take(report_of(pod, seconds, engines_[pod.name], world_.noise));
+        service.take(report_of(pod, engines_[pod.name], world_.noise));
     }
     for (const auto& [name, scrapes] : gone) service.take(EngineLeft{Role::decode, {name, 0}, true});
     bus_.connected = !engines_.empty();
@@ -169,10 +169,10 @@ Process::Process(World& world) {
     }
 }
 
-void Process::step(double seconds) {
+void Process::step() {
     for (ModelPlanner& planner : planners) {
         planner.read_cluster();
-        planner.scrape(seconds);
+        planner.scrape();
         planner.wake();
     }
     if (budget) budget->wake();

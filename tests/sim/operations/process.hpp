@@ -53,7 +53,7 @@ public:
 
     void start();
     void read_cluster();
-    void scrape(double seconds);
+    void scrape();
     void wake();
     void save() { disk_.checkpoint = service.checkpoint().planner; }
     // `dynaplan pause` or `resume`. Returns false if the pin does not fit, or there is no workload to order.
@@ -101,7 +101,7 @@ class Process {
 public:
     explicit Process(World&);
     // Reads the cluster, scrapes the work of this time, and does what is due.
-    void step(double seconds);
+    void step();
 
     std::list<ModelPlanner> planners;
     std::optional<runtime::SharedBudget> budget;
