@@ -15,7 +15,8 @@ ROOT = Path(__file__).resolve().parents[2]
 BUILD = "build-tick"
 # In link order.
 LIBRARIES = [f"src/pure/{name}.a" for name in
-             ("plan/libplan", "profile/libprofile", "forecast/libforecast", "model/libmodel", "model/libpass_fit", "core/libcore")]
+             ("plan/libplan", "backtest/libbacktest", "profile/libprofile", "forecast/libforecast",
+              "model/libmodel", "model/libpass_fit", "core/libcore")]
 # Both programs take these from the working tree, so they time the same work.
 SOURCES = ("fleet", "fleet_run", "measure", "samples")
 TICKS_PER_TURN = 10  # about 20 ms with the reports; the speed of a shared machine changes within seconds
@@ -38,12 +39,13 @@ def export(commit: str) -> Path:
 def build(tree: Path, program: str = "tick_bench") -> Path:
     directory = tree / BUILD
     subprocess.run([tree / "tools/setup", "--for", "build", "--configure", BUILD, "-Doptimization=2", "-Dtests=false"], check=True)
-    subprocess.run(["ninja", "--quiet", *LIBRARIES], cwd=directory, check=True)
+    libraries = [name for name in LIBRARIES if (tree / name).parent.exists()]  # an older commit has fewer
+    subprocess.run(["ninja", "--quiet", *libraries], cwd=directory, check=True)
     compiler = shlex.split(os.environ.get("CXX", "ccache c++" if shutil.which("ccache") else "c++"))
     for name in (*SOURCES, program):
         subprocess.run([*compiler, "-std=c++20", "-O2", "-ffp-contract=off", "-I../src/pure", f"-I{ROOT / 'tests'}",
                         "-c", str(ROOT / f"tests/bench/{name}.cpp")], cwd=directory, check=True)
-    subprocess.run([*compiler, *(f"{name}.o" for name in (*SOURCES, program)), *LIBRARIES, "-lqhull_r", "-o", program],
+    subprocess.run([*compiler, *(f"{name}.o" for name in (*SOURCES, program)), *libraries, "-lqhull_r", "-lz", "-o", program],
                    cwd=directory, check=True)
     return directory / program
 
