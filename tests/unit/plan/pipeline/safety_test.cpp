@@ -115,6 +115,17 @@ TEST_CASE("safety: a restarting replica with a low index costs no serving replic
     }
 }
 
+TEST_CASE("safety: a far higher capacity does not shorten a configured scale-down window") {
+    PooledFleet fleet{{{{}, 1.0, 20}}, {{"scale_down_window_s", 1200.0}, {"itl", 13.0}}};
+    fleet.load = 2.0;
+    fleet.run(300);
+    fleet.feed(ConfigChanged{{{"itl", 50.0}}});
+    fleet.run(840);
+    CHECK(fleet.ready(0) == 20);
+    fleet.run(900);
+    CHECK(fleet.ready(0) <= 4);
+}
+
 TEST_CASE("safety: a pool that was too slow is used when no other has stock") {
     PooledFleet fleet{{{{"spot", Role::decode, 2.0}, 1.0, 5}, {{"on-demand", Role::decode, 5.0}, 6.0}}};
     fleet.run(900);
