@@ -100,7 +100,7 @@ private:
 class Process {
 public:
     explicit Process(World&);
-    // Reads the cluster, scrapes the work of this time, and does what is due.
+    // Reads the cluster, scrapes the engines, and does what is due.
     void step();
 
     std::list<ModelPlanner> planners;
