@@ -29,7 +29,7 @@ std::string settings_text(const ModelVersion& version) {
     for (const wire::ManagedWorkload& workload : version.model.workloads) {
         for (const auto& [name, value] : workload.annotations) {
             const std::string field = name.substr(wire::annotation_prefix.size());
-            if (field != "ttft" && field != "itl" && field != "model")
+            if (field != "ttft" && field != "itl" && field != "model" && !value.empty())
                 parts.insert(", " + field + (field == "schedules" ? "" : ' ' + value));
         }
     }
@@ -123,12 +123,8 @@ private:
         wire::ManagedWorkload kept = workload;
         kept.label = "true";
         kept.annotations = accepted->second.annotations;
-        kept.restored = kept.dropped = {};
+        kept.dropped = {};
         dropped_[workload.key()] = workload.dropped;
-        // A rollback does not move it to another model.
-        const std::string model_key = "dynaplan/model";
-        if (workload.restored.contains(model_key) || workload.dropped.contains(model_key))
-            workload.annotations = kept.annotations;
         const auto model_of = [this](const wire::ManagedWorkload& one) {
             return models_of({one}, input_.home).front().name;
         };

@@ -128,13 +128,9 @@ Result<Settings> settings_of(const ManagedWorkload& workload) {
     if (workload.label != "true")
         return failure("the label dynaplan/managed must be true or false, not \"" +
                        printable(workload.label) + '"');
-    if (!workload.restored.empty())
-        return failure(printable(*workload.restored.begin()) +
-                       ": a rollback has restored an old value; overwrite it, or remove it and set it again");
-    if (!workload.dropped.empty())
-        return failure(printable(*workload.dropped.begin()) + ": a rollback has removed it; set it again");
     Settings settings;
     for (const auto& [name, text] : workload.annotations) {
+        if (text.empty()) continue;  // like none, but a rollback cannot be what removed it
         auto value = parse_annotation(name, text);
         if (!value) return failure(printable(name) + ": " + value.error().message);
         settings[name.substr(wire::annotation_prefix.size())] = std::move(*value);

@@ -39,21 +39,41 @@ std::map<std::string, std::string> setting_annotations(const nlohmann::json& par
     return found;
 }
 
-// `kubectl rollout undo` replaces all annotations of a Deployment with those of the old revision.
-void read_field_managers(const nlohmann::json& metadata, ManagedWorkload& workload) {
-    std::set<std::string> set_on_purpose;
+std::string last_template_edit(const nlohmann::json& metadata) {
+    std::string latest;
     for (const nlohmann::json& entry : items_at(metadata, {"managedFields"})) {
         const bool rolls_back = is_rollback_manager(text_at(entry, {"manager"}).value_or("")) &&
                                 text_at(entry, {"operation"}) != "Apply";
-        for (const auto& [name, value] : workload.annotations) {
-            if (at_path(entry, {"fieldsV1", "f:metadata", "f:annotations", "f:" + name}) != nullptr)
-                (rolls_back ? workload.restored : set_on_purpose).insert(name);
-        }
         if (!rolls_back && at_path(entry, {"fieldsV1", "f:spec", "f:template"}) != nullptr)
-            workload.template_edited =
-                std::max(workload.template_edited, text_at(entry, {"time"}).value_or(""));
+            latest = std::max(latest, text_at(entry, {"time"}).value_or(""));
     }
-    for (const std::string& name : set_on_purpose) workload.restored.erase(name);
+    return latest;
+}
+
+// Charts often copy a workload's annotations to its template, so only a value that differs counts.
+std::set<std::string> misplaced_settings(const nlohmann::json& object) {
+    std::set<std::string> found;
+    const auto check = [&](const nlohmann::json& metadata, std::string_view group, const char* place) {
+        for (const std::string& name : keys_at(metadata, {group})) {
+            if (name.starts_with(annotation_prefix) && name != managed_label && name != stamp_annotation &&
+                text_at(metadata, {group, name}) != text_at(object, {"metadata", "annotations", name}))
+                found.insert(name + place);
+        }
+    };
+    check(value_at(object, {"metadata"}), "labels", " as a label");
+    check(value_at(object, {"spec", "template", "metadata"}), "annotations", " on the pod template");
+    for (const std::string_view pods : {"leaderTemplate", "workerTemplate"})
+        check(value_at(object, {"spec", "leaderWorkerTemplate", pods, "metadata"}), "annotations",
+              " on the pod template");
+    return found;
+}
+
+std::string controller_of(const nlohmann::json& metadata) {
+    for (const nlohmann::json& owner : items_at(metadata, {"ownerReferences"})) {
+        if (value_at(owner, {"controller"}) == nlohmann::json(true))
+            return text_at(owner, {"kind"}).value_or("") + ' ' + text_at(owner, {"name"}).value_or("");
+    }
+    return {};
 }
 
 // The port on which the engine listens unless it is told another. 0 if no container names a known engine.
@@ -99,9 +119,11 @@ std::optional<ManagedWorkload> parse_managed_workload(std::string_view kind, std
                              .created = member("creationTimestamp"),
                              .label = label,
                              .annotations = setting_annotations(metadata),
+                             .misplaced = misplaced_settings(object),
+                             .owner = controller_of(metadata),
                              .template_digest = read_pause_marks(text).version.digest,
                              .default_port = default_port_of(value_at(object, {"spec"}))};
-    if (kind == "Deployment") read_field_managers(metadata, workload);
+    if (kind == "Deployment") workload.template_edited = last_template_edit(metadata);
     return workload;
 }
 
@@ -117,15 +139,12 @@ std::string autoscaler_target(std::string_view text) {
 void carry_over(const ManagedWorkload& accepted, ManagedWorkload& now) {
     if (accepted.uid != now.uid) return;
     now.has_engine = now.has_engine || accepted.has_engine;
+    // `kubectl rollout undo` replaces all annotations of a Deployment with those of the old revision.
     const bool rolled_back = now.kind == "Deployment" && now.template_digest != accepted.template_digest &&
                              now.template_edited <= accepted.template_edited;
     for (const auto& [name, value] : accepted.annotations) {
-        const auto found = now.annotations.find(name);
-        if (found == now.annotations.end()) {
-            if (rolled_back || accepted.dropped.contains(name)) now.dropped.insert(name);
-        } else if (found->second == value) {  // the rollback has only undone an edit that was refused
-            now.restored.erase(name);
-        }
+        const bool stays = !value.empty() && (rolled_back || accepted.dropped.contains(name));
+        if (stays && now.annotations.emplace(name, value).second) now.dropped.insert(name);
     }
 }
 

@@ -25,14 +25,16 @@ struct ManagedWorkload {
     std::string label = "true";  // the value of dynaplan/managed
     // Those whose prefix resembles ours, without those of a pause.
     std::map<std::string, std::string> annotations{};
-    std::set<std::string> restored{};  // the annotations that a rollback has written
+    // Settings that have no effect where they stand, as in "dynaplan/ttft on the pod template".
+    std::set<std::string> misplaced{};
+    std::string owner{};  // the controller that manages the object, as in "LLMInferenceService chat"
     std::string template_digest{};
     std::string template_edited{};  // when a tool last changed the template, not counting rollbacks
     std::int64_t default_port = 0;  // of its engine, if the template names no metrics port; otherwise 0
 
     // The object itself does not show these.
     std::string autoscaler{};         // as in "ScaledObject chat"
-    std::set<std::string> dropped{};  // the annotations that a rollback has removed
+    std::set<std::string> dropped{};  // the annotations that stay although a rollback has removed them
     bool has_engine = false;          // a pod of its model has answered with an engine's metrics
 
     [[nodiscard]] std::string key() const { return name_space + '/' + kind + '/' + name; }
@@ -47,7 +49,8 @@ std::optional<ManagedWorkload> parse_managed_workload(std::string_view kind, std
 // The key() of the workload that a HorizontalPodAutoscaler or a ScaledObject scales.
 std::string autoscaler_target(std::string_view text);
 
-// Gives `now` what was known of the same object when its annotations were last accepted.
+// Gives `now` what was known of the same object when its annotations were last accepted: that it has an
+// engine, and the annotations that a rollback has removed since.
 void carry_over(const ManagedWorkload& accepted, ManagedWorkload& now);
 
 // The stored form of accepted workloads. Reading skips what it does not understand.

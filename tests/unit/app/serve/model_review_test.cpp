@@ -149,7 +149,6 @@ TEST_CASE("labels: a wrong annotation keeps the last accepted ones, also after a
         {"dynaplan/ttft", "500m", "means minutes"},
         {"dynaplan/itl", "50s", "with its unit"},
         {"dynaplan/ttft", "5kg", "dynaplan/ttft: "},
-        {"dynaplan/ttft", "", "dynaplan/ttft: "},
         {"dynaplan/slo_attainment", "0.99", "99?"},
         {"dynaplan/weight", "9", "only the planner's"},
         {"dynaplan/max_gpu_budget", "99", "only the planner's"},
@@ -188,7 +187,7 @@ TEST_CASE("labels: a minimum that a rollback removes stays through later updates
         chat.template_edited = edited;
         platform.restart();
         platform.review();
-        platform.check_told("chat", "Refused", "a rollback has removed it");
+        platform.check_told("chat", "Accepted", "min_endpoint 4");
         CHECK(platform.config("chat").planner.minimum(Role::decode) == Replicas{4});
     }
     chat.annotations["dynaplan/min_endpoint"] = "2";
