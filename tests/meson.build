@@ -70,6 +70,10 @@ foreach name : ['pool_decisions_test', 'review_program_test',
   test(name, find_program('python3'), suite: 'unit', timeout: 300, depends: [dynaplan, make_recording],
     args: [files('program/' + name + '.py'), dynaplan, make_recording, meson.project_source_root()])
 endforeach
+# The life of a model, on a stand-in for a cluster. tools/layer_tests.py selects these by name for ThreadSanitizer.
+foreach name : ['models_kinds_test']
+  test(name, find_program('python3'), suite: 'unit', timeout: 600, depends: dynaplan, args: [files('program/' + name + '.py'), dynaplan])
+endforeach
 # Likewise: build/tests/live_load, the engines of the live measurements and fault tests.
 live_load = executable('live_load', 'live/load.cpp', dependencies: [bus_dep, wire_dep, zmq_dep, cli_dep])
 bare_reader = executable('bare_reader', 'live/bare_reader.cpp', dependencies: [zmq_dep], build_by_default: false)
