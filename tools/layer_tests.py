@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Lists the unit tests of src/edge in a configured build folder: one line each, test name, tab, ninja targets: its
-own, and the programs that it starts.
+"""Lists the unit tests of src/edge and the scripts tests/program/models_*_test.py in a configured build folder: one line
+each, test name, tab, ninja targets: its own, and the programs that it starts.
 
 usage: layer_tests.py BUILD
 
@@ -28,6 +28,13 @@ def layer_tests(tests: list[dict], build: pathlib.Path, layers: set[str]) -> lis
     return chosen
 
 
+def model_tests(tests: list[dict]) -> list[str]:
+    """The names of the scripts that run the whole program on a stand-in for a cluster."""
+    return [test["name"] for test in tests
+            if {suite.rsplit(":", 1)[-1] for suite in test["suite"]} == {"unit"}
+            and any(pathlib.PurePath(word).match("tests/program/models_*_test.py") for word in test["cmd"] if word)]
+
+
 def introspect(build: pathlib.Path, what: str) -> list[dict]:
     return json.loads(subprocess.run(["meson", "introspect", what, str(build)], check=True, capture_output=True, text=True).stdout)
 
@@ -41,6 +48,8 @@ def main() -> int:
     depends = {test["name"]: [path for one in test.get("depends", []) for path in files.get(one, [])] for test in tests}
     for name, target in layer_tests(tests, build, layers):
         print(f"{name}\t{' '.join(dict.fromkeys([target, *depends[name]]))}")
+    for name in model_tests(tests):
+        print(f"{name}\t{' '.join(depends[name])}")
     return 0
 
 

@@ -7,7 +7,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 
 import case_runner  # noqa: E402
-from layer_tests import layer_tests  # noqa: E402
+from layer_tests import layer_tests, model_tests  # noqa: E402
 
 BUILD = pathlib.Path("/b")
 
@@ -33,6 +33,12 @@ class LayerTestsTest(unittest.TestCase):
         self.assertEqual(self.pick(test("app", "/b/tests/unit/app/app_test", "unit"),
                                    test("scenario", "/b/tests/scenario/wire/run", "scenario"),
                                    test("tidy", "/usr/bin/python3", "lint")), [])
+
+    def test_the_quick_scripts_on_a_stand_in_cluster_are_picked(self):
+        def script(name: str, *suites: str) -> dict:
+            return test(name, "", *suites) | {"cmd": ["/usr/bin/python3", f"/s/tests/program/{name}.py", "/b/src/app/dynaplan"]}
+        self.assertEqual(model_tests([script("models_file_test", "unit"), script("models_seeded_test", "long", "long-models"),
+                                      script("help_test", "unit")]), ["models_file_test"])
 
 
 if __name__ == "__main__":
