@@ -16,7 +16,8 @@ namespace {
 
 // Others may read what the planner decided; only its own user writes.
 constexpr mode_t file_mode = 0644;
-constexpr std::size_t read_piece = 1U << 20U;
+// Beyond the size that a file had when it was opened.
+constexpr std::uint64_t read_piece = 4096;
 
 int open_for(const std::string& path, int flags, FileDescriptor& out) {
     const int fd = ::open(path.c_str(), flags | O_CLOEXEC, file_mode);
@@ -87,11 +88,12 @@ int read_file(const std::string& path, std::uint64_t limit, std::string& out) {
     FileDescriptor file;
     if (const int error = open_for(path, O_RDONLY, file)) return error;
     struct stat status {};
-    if (::fstat(file.get(), &status) == 0 && status.st_size > 0)
-        out.reserve(static_cast<std::size_t>(std::min(limit, static_cast<std::uint64_t>(status.st_size))));
+    const auto size = static_cast<std::uint64_t>(::fstat(file.get(), &status) == 0 ? status.st_size : 0);
+    out.reserve(static_cast<std::size_t>(std::min(limit, size + read_piece)));
     while (out.size() < limit) {
         const std::size_t before = out.size();
-        const auto piece = static_cast<std::size_t>(std::min<std::uint64_t>(read_piece, limit - before));
+        const std::uint64_t expected = before < size ? size - before : read_piece;
+        const auto piece = static_cast<std::size_t>(std::min(expected, limit - before));
         out.resize(before + piece);
         ssize_t n = -1;
         do {
