@@ -45,6 +45,17 @@ class SeveralDeployments(LiveCase):
     def both(self, *more: str, **config) -> Deployments:
         return self.start(Deployments(self.dynaplan, self.config(**config), *more))
 
+    def test_threads_do_not_grow_with_the_deployments(self) -> None:
+        names, path = [f"model-{number}" for number in range(30)], self.config(budget=100)
+        config = json.loads(path.read_text())
+        path.write_text(json.dumps(config | {"deployments": [config["deployments"][0] | {"name": name} for name in names]}))
+        planner = self.start(Deployments(self.dynaplan, path))
+        until(lambda: all(one["leader"] for one in planner.call("GET", "/v1/deployments")[1]["deployments"]), "it leads them all")
+        tasks = pathlib.Path(f"/proc/{planner.process.pid}/task")
+        until(lambda: len(list(tasks.iterdir())) < len(names), "there are fewer threads than deployments")
+        self.assertEqual(planner.stop(), 0)
+        self.assertEqual([name for name in names if not list((self.folder / "journal" / name).glob("*.journal"))], [])
+
     def test_each_grows_at_its_own_address_and_together_they_keep_the_budget(self) -> None:
         planner = self.both(chat=self.engines(), code=self.engines())
         totals = []

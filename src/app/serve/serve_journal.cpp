@@ -196,6 +196,7 @@ Result<std::unique_ptr<observe::JournalFolder>> open_journal(
     // Several deployments report less each, and a buffer becomes memory in its first lap.
     constexpr std::size_t buffer_least = std::size_t{256} << 10U;
     if (loaded.share) {
+        options.wait_for_first_segment = false;  // other deployments may be running
         options.buffer_bytes =
             std::max(buffer_least, options.buffer_bytes / static_cast<std::size_t>(loaded.share->among));
     }

@@ -405,6 +405,36 @@ void ServedDeployment::quiet() {
     sources_.reset();
 }
 
+void ServedDeployment::stop_store(std::function<void()> done) {
+    if (!loop_goes_on_ || !folder_) return store_->stop(std::move(done));
+    store_->stop([this, done = std::move(done)] {
+        constexpr std::chrono::seconds patience{1};
+        folder_->begin_to_close();
+        await_journal(std::chrono::steady_clock::now() + patience, done);
+    });
+}
+
+// Polls, because a disk that hangs may answer when the loop is gone.
+void ServedDeployment::await_journal(std::chrono::steady_clock::time_point until,
+                                     std::function<void()> done) {
+    constexpr std::chrono::milliseconds poll_interval{10};
+    wake_.expires_after(poll_interval);
+    wake_.async_wait([this, alive = std::weak_ptr{alive_}, until, done = std::move(done)](const auto& error) {
+        if (error || alive.expired()) return;
+        const std::optional<bool> written = folder_->closed();
+        if (!written && std::chrono::steady_clock::now() < until) return await_journal(until, done);
+        if (!written.value_or(false))
+            say(spdlog::level::warn, "journal: failed to flush all records: " +
+                                         (written ? folder_->state().reason : "the disk is not responding"));
+        done();
+    });
+}
+
+void ServedDeployment::begin_to_finish() {
+    if (folder_) folder_->begin_to_flush();
+    watch_->begin_to_finish();
+}
+
 void ServedDeployment::close_journal(std::chrono::steady_clock::time_point until) {
     using std::chrono::milliseconds;
     constexpr milliseconds least{200};

@@ -99,19 +99,21 @@ public:
     void prepare_to_end() {
         if (sources_) sources_->prepare_to_end();
     }
-    // Before quiet(), where the loop goes on and must not wait for the threads of sources.
+    // Before quiet(), where the loop goes on and must not wait for the threads of sources, or for the disk.
+    // stop_store() then also closes the journal.
     void end_sources_in_the_background() {
+        loop_goes_on_ = true;
         if (sources_) sources_->end_in_the_background();
     }
     // Sources and timers end; nothing is decided any more.
     void quiet();
-    void stop_store(std::function<void()> done) { store_->stop(std::move(done)); }
+    void stop_store(std::function<void()> done);
     [[nodiscard]] bool store_hangs() const { return store_->hangs(); }
     // Begins the last report, for all deployments before the first is waited for.
-    void begin_to_finish() { watch_->begin_to_finish(); }
+    void begin_to_finish();
     // Waits for what is written.
     void close_journal(std::chrono::steady_clock::time_point until);
-    // So that a successor can open it. The loop waits for one sync.
+    // So that a successor can open it. The loop waits for one sync, unless stop_store() has closed it.
     void release_journal() { close_journal(std::chrono::steady_clock::now() + std::chrono::seconds{1}); }
     void finish_report(std::chrono::steady_clock::time_point until) { watch_->finish(until); }
     void finish_ledger(std::chrono::steady_clock::time_point until);
@@ -136,6 +138,7 @@ private:
     }
     Result<void> open_api();
     void metrics(std::function<void(RunWatch::Text)> done);
+    void await_journal(std::chrono::steady_clock::time_point until, std::function<void()> done);
     void lead(bool leads);
     void study(Series, std::string state);
     void after_change();
@@ -192,6 +195,7 @@ private:
     bool leads_ = false;
     bool running_ = false;
     bool stopping_ = false;
+    bool loop_goes_on_ = false;
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -7,13 +7,7 @@
 #include <thread>
 #include <utility>
 
-#include <sys/resource.h>
-#include <unistd.h>
-
 #include <spdlog/spdlog.h>
-#include <boost/asio/executor_work_guard.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 
 namespace dynaplan::app {
 
@@ -30,6 +24,12 @@ constexpr int niceness = 10;
 // A nice thread still occupies the idle core that the store's thread needs next.
 constexpr std::chrono::milliseconds decision_head_start{5};
 
+const port::WorkerPool& picture_pool() {
+    static const port::WorkerPool pool{
+        {.size = 2, .hangs_after = std::chrono::seconds{2}, .threads_max = 16, .niceness = niceness}};
+    return pool;
+}
+
 bool proposes(const RunNote& note) {
     return std::ranges::any_of(note.passed, [](const auto& passed) {
         const auto* effect = std::get_if<Effect>(&passed);
@@ -42,29 +42,26 @@ bool proposes(const RunNote& note) {
 struct RunWatch::Desk {
     explicit Desk(const LoadedConfig& loaded) : pictures{loaded} {}
     RunPictures pictures;
-    boost::asio::io_context tasks{1};
     std::atomic<int> notes_waiting{0};
     std::atomic<int> pages_waiting{0};
     std::atomic<bool> closed{false};  // nobody wants an answer any more
 };
 
 RunWatch::RunWatch(const LoadedConfig& loaded, Parts parts)
-    : parts_{std::move(parts)}, desk_{std::make_shared<Desk>(loaded)}, last_tick_{parts_.begun} {
+    : parts_{std::move(parts)},
+      desk_{std::make_shared<Desk>(loaded)},
+      tasks_{picture_pool()},
+      last_tick_{parts_.begun} {
     for (const Role role : all_roles) {
         desk_->pictures.know(role, parts_.planner.config().capabilities[role]);
         desk_->pictures.know(role, parts_.planner.engines().lowest_card(role));
     }
-    thread_ = std::thread{[desk = desk_] {
-        (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), niceness);  // of this thread only
-        const auto stay = boost::asio::make_work_guard(desk->tasks);
-        desk->tasks.run();
-    }};
 }
 
 RunWatch::~RunWatch() {
     desk_->closed = true;
-    desk_->tasks.stop();
-    if (thread_.joinable()) thread_.join();
+    tasks_.clear();
+    if (!hangs_) tasks_.wait();
 }
 
 void RunWatch::append_event(const Event& event) {
@@ -113,7 +110,7 @@ void RunWatch::hand_over() {
         return;
     }
     ++desk_->notes_waiting;
-    boost::asio::post(desk_->tasks, [desk = desk_, note = std::move(note)] {
+    tasks_.post([desk = desk_, note = std::move(note)] {
         if (proposes(note)) std::this_thread::sleep_for(decision_head_start);
         desk->pictures.take(note);
         --desk->notes_waiting;
@@ -123,7 +120,7 @@ void RunWatch::hand_over() {
 void RunWatch::run_data(std::function<void(Text)> done) {
     if (desk_->pages_waiting >= pages_waiting_most) return done(nullptr);
     ++desk_->pages_waiting;
-    boost::asio::post(desk_->tasks, [desk = desk_, post = parts_.post, done = std::move(done)]() mutable {
+    tasks_.post([desk = desk_, post = parts_.post, done = std::move(done)]() mutable {
         --desk->pages_waiting;
         Text data = desk->pictures.page_data();
         if (desk->closed) return;
@@ -135,7 +132,7 @@ void RunWatch::begin_to_finish() {
     desk_->closed = true;
     auto finished = std::make_shared<std::promise<void>>();
     finished_ = finished->get_future();
-    boost::asio::post(desk_->tasks, [desk = desk_, finished] {
+    tasks_.post([desk = desk_, finished] {
         desk->pictures.finish();
         finished->set_value();
     });
@@ -144,8 +141,8 @@ void RunWatch::begin_to_finish() {
 void RunWatch::finish(std::chrono::steady_clock::time_point until) {
     if (finished_.wait_until(until) == std::future_status::ready) return;
     spdlog::warn("report_output_dir: write timed out; skipping the final report");
-    desk_->tasks.stop();
-    thread_.detach();
+    tasks_.clear();
+    hangs_ = true;
 }
 
 std::uint64_t RunWatch::reports_written() const { return desk_->pictures.reports_written(); }

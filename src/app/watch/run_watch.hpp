@@ -1,5 +1,5 @@
 // Watches the running planner for those who want to see it: stands before the journal, notes what passes, and
-// hands it with each tick to a thread of its own, where lines are drawn, pages made and reports written
+// hands it with each tick to a shared pool of threads, where lines are drawn, pages made and reports written
 // (run_pictures.hpp).
 //
 // The loop pays for the rare events, and O(engines) a tick: of the reports between two ticks only the newest
@@ -12,12 +12,12 @@
 #include <future>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "app/config/config_load.hpp"
 #include "app/watch/run_pictures.hpp"
 #include "plan/planner.hpp"
 #include "port/journal.hpp"
+#include "port/worker_pool.hpp"
 
 namespace dynaplan::app {
 
@@ -59,8 +59,9 @@ private:
 
     Parts parts_;
     std::shared_ptr<Desk> desk_;
-    std::thread thread_;
+    port::TaskQueue tasks_;
     std::future<void> finished_;
+    bool hangs_ = false;
     RunNote note_;
     std::int64_t reports_ = 0;  // that have passed since the last tick
     TimePoint last_tick_{};

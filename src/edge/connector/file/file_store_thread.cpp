@@ -9,6 +9,13 @@ namespace dynaplan::connector {
 
 namespace {
 
+// Not that of the journals, because a decision must not wait for their syncs.
+const port::WorkerPool& store_pool() {
+    static const port::WorkerPool pool{
+        {.size = 4, .hangs_after = std::chrono::milliseconds{100}, .threads_max = 32}};
+    return pool;
+}
+
 FileStoreThread::Look look_at(FileStore& store) {
     if (store.held()) static_cast<void>(store.check());  // trouble() says what it found
     FileStoreThread::Look look;
@@ -40,9 +47,14 @@ FileStoreThread::FileStoreThread(boost::asio::io_context& loop, FileStoreOptions
       callbacks_{std::move(callbacks)},
       patience_{patience},
       store_{std::move(options)},
-      path_{store_.path()} {}
+      path_{store_.path()},
+      tasks_{store_pool()} {}
 
-FileStoreThread::~FileStoreThread() { alive_.reset(); }
+FileStoreThread::~FileStoreThread() {
+    alive_.reset();
+    tasks_.clear();
+    tasks_.wait();
+}
 
 // `work` on the thread, its answer to `done` on the loop. Where the disk takes longer than `patience`,
 // `give_up` is called before, and `done` is told that it comes late.
@@ -58,7 +70,7 @@ void FileStoreThread::ask(Work work, Done done, std::chrono::milliseconds patien
         if (++hanging_ == 1) callbacks_.on_remark(trouble());
         give_up();
     });
-    boost::asio::post(thread_, [this, alive, call, work = std::move(work), done = std::move(done)] {
+    tasks_.post([this, alive, call, work = std::move(work), done = std::move(done)] {
         auto answer = work(store_);
         boost::asio::post(loop_, [this, alive, call, done, answer = std::move(answer),
                                   trouble = store_.trouble(), remarks = store_.take_remarks()] {

@@ -1,5 +1,5 @@
-// The file store on a thread of its own, so that a disk that hangs holds up decisions and nothing else. Also
-// who may write: the process that holds the folder's lock, for which a stand-by asks by look().
+// The file store on a shared pool of threads, so that a disk that hangs holds up decisions and nothing else.
+// Also who may write: the process that holds the folder's lock, for which a stand-by asks by look().
 //
 // Answers later, through the callbacks, each call once and in order. A call that the disk has not answered
 // within `patience` is given up: a commit as `unknown`, since the disk may still carry it out, a read as
@@ -19,10 +19,10 @@
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/thread_pool.hpp>
 
 #include "connector/file/file_store.hpp"
 #include "port/decision_store.hpp"
+#include "port/worker_pool.hpp"
 
 namespace dynaplan::connector {
 
@@ -79,7 +79,7 @@ private:
     std::string trouble_;      // as the last answer left it
     std::size_t hanging_ = 0;  // calls that were given up and have not come back
     std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
-    boost::asio::thread_pool thread_{1};  // ends first
+    port::TaskQueue tasks_;
 };
 
 }  // namespace dynaplan::connector

@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include "observe/journal/journal_worker.hpp"
 #include "port/posix_disk.hpp"
@@ -64,16 +65,21 @@ Result<std::unique_ptr<JournalFolder>> JournalFolder::open(JournalFolderOptions 
     const JournalFolderOptions& o = journal->options_;
     if (!content->segments.empty()) journal->number_ = content->segments.back().number + 2;
     SegmentWriter writer{o.disk, folder, o.kept_bytes, std::move(content->segments)};
-    if (!writer.begin(journal->number_, journal->head_of_segment()) && !may_recover(writer.trouble().error))
+    // A folder that is not writable fails here, without a sync.
+    const bool waits = o.wait_for_first_segment || ::access(folder.c_str(), W_OK) != 0;
+    if (waits && !writer.begin(journal->number_, journal->head_of_segment()) &&
+        !may_recover(writer.trouble().error))
         return failure(folder + ": " + text_of(writer.trouble()));
     JournalWorkerOptions w{o.buffer_bytes, o.sync_bytes,  o.sync_every,
                            o.segment_age,  journal->ask_, o.compress};
-    journal->worker_ = std::make_shared<JournalWorker>(std::move(w), std::move(writer), std::move(*lock));
     try {
-        journal->thread_ = std::thread{[worker = journal->worker_] { worker->run(); }};
+        journal->worker_ = std::make_shared<JournalWorker>(std::move(w), std::move(writer), std::move(*lock));
     } catch (const std::system_error& e) {
         return failure(folder + ": failed to start the journal thread: " + e.what());
     }
+    journal->open_ = true;
+    if (!waits) static_cast<void>(journal->offer_segment());  // there is room for the first mark
+    journal->worker_->start();
     return journal;
 }
 
@@ -93,16 +99,20 @@ std::string JournalFolder::head_of_segment() {
     return head;
 }
 
-void JournalFolder::begin_segment() {
-    *asked_ = false;
-    // Nothing is gained by a segment whose first records would be dropped: the worker asks again.
-    if (!thread_.joinable() || (dropping_ && !worker_->half_empty())) return;
-    ++number_;
+bool JournalFolder::offer_segment() {
     auto mark = std::make_unique<JournalMark>();
     mark->begins_segment = true;
     mark->number = number_;
     mark->head = head_of_segment();
-    if (!worker_->offer(std::move(mark))) {
+    return worker_->offer(std::move(mark));
+}
+
+void JournalFolder::begin_segment() {
+    *asked_ = false;
+    // Nothing is gained by a segment whose first records would be dropped: the worker asks again.
+    if (!open_ || (dropping_ && !worker_->half_empty())) return;
+    ++number_;
+    if (!offer_segment()) {
         // The writer has forgotten the engines that the current segment knows, so nothing more can go there.
         --number_;
         dropping_ = true;
@@ -137,21 +147,21 @@ void JournalFolder::offer_scratch(bool is_event) {
 }
 
 void JournalFolder::append_event(const Event& event) {
-    if (dropping_ || !thread_.joinable()) return drop(true);
+    if (dropping_ || !open_) return drop(true);
     scratch_.clear();
     writer_.append_event(scratch_, event);
     offer_scratch(true);
 }
 
 void JournalFolder::append_effect(const Effect& effect) {
-    if (dropping_ || !thread_.joinable()) return drop(false);
+    if (dropping_ || !open_) return drop(false);
     scratch_.clear();
     writer_.append_effect(scratch_, effect);
     offer_scratch(false);
 }
 
 void JournalFolder::append_call(TimePoint at, std::string_view call, const std::vector<std::string>& lines) {
-    if (dropping_ || !thread_.joinable()) return drop(true);
+    if (dropping_ || !open_) return drop(true);
     scratch_.clear();
     writer_.append_note(scratch_, at, wire::JournalNote::budget_call, 0, call);
     for (const std::string& line : lines) writer_.append_line(scratch_, line);
@@ -168,24 +178,32 @@ port::JournalState JournalFolder::state() const {
 }
 
 bool JournalFolder::flush(std::chrono::milliseconds limit) {
-    if (!thread_.joinable()) return false;
+    if (!open_) return false;
     auto mark = std::make_unique<JournalMark>();
     auto reached = mark->reached.get_future();
     return worker_->offer(std::move(mark)) && reached.wait_for(limit) == std::future_status::ready;
 }
 
 bool JournalFolder::flush_and_close(std::chrono::milliseconds limit) {
-    if (!thread_.joinable()) return true;
+    if (!open_) return true;
     const auto deadline = Clock::now() + limit;
     // The last fifth is for the thread to notice that it is to end.
     const bool flushed = flush(limit * 4 / 5);
-    worker_->stop();
-    if (worker_->ended().wait_until(deadline) == std::future_status::ready) {
-        thread_.join();
-    } else {
-        thread_.detach();
-    }
+    begin_to_close();
+    worker_->ended().wait_until(deadline);
     return flushed;
 }
+
+void JournalFolder::begin_to_close() {
+    open_ = false;
+    worker_->stop();
+}
+
+std::optional<bool> JournalFolder::closed() const {
+    if (worker_->ended().wait_for(Clock::duration::zero()) != std::future_status::ready) return std::nullopt;
+    return worker_->ended().get();
+}
+
+void JournalFolder::begin_to_flush() { worker_->wake(); }
 
 }  // namespace dynaplan::observe

@@ -2,7 +2,7 @@
 // checkpoint and can be replayed on its own.
 //
 // The caller's thread, the loop, hands in events and effects and is never made to wait: they are packed into
-// a bounded buffer that a thread of the journal's own writes and syncs. A new segment begins when the current
+// a bounded buffer that another thread writes and syncs. A new segment begins when the current
 // one is large or old enough, after any trouble with the disk, and at each start: an existing folder is
 // continued behind its last segment, with a gap in the numbers, since the state at a restart is not the one
 // at the end of the last life.
@@ -24,9 +24,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 #include "core/effect.hpp"
@@ -59,6 +59,8 @@ struct JournalFolderOptions {
     std::size_t sync_bytes = std::size_t{1} << 20U;  // synced after that many
     std::chrono::milliseconds sync_every{200};       // and that often
     bool compress = true;
+    // false: open() waits for no sync, and the first segment appears a moment later.
+    bool wait_for_first_segment = true;
     std::string program_version;
     std::shared_ptr<port::Disk> disk;  // empty: this machine's
     // Called on the loop's thread, also by open().
@@ -95,10 +97,17 @@ public:
     // The same, and ends the journal. Returns within the limit: a thread that a dead disk holds in a system
     // call is left to itself. What is appended later is dropped.
     bool flush_and_close(std::chrono::milliseconds limit);
+    // Ends the journal without waiting. What the disk refuses now is not tried again.
+    void begin_to_close();
+    // Whether all records were written. Empty until the journal has ended and its folder is unlocked.
+    [[nodiscard]] std::optional<bool> closed() const;
+    // Writes the buffer now, so that many journals can be flushed at the same time.
+    void begin_to_flush();
 
 private:
     explicit JournalFolder(JournalFolderOptions options);
     [[nodiscard]] std::string head_of_segment();
+    [[nodiscard]] bool offer_segment();
     void begin_segment();
     void offer_scratch(bool is_event);
     void drop(bool is_event);
@@ -108,8 +117,8 @@ private:
     std::shared_ptr<JournalFolder*> self_;  // gone with us: tasks posted before do nothing then
     std::shared_ptr<std::atomic<bool>> asked_ = std::make_shared<std::atomic<bool>>(false);
     std::function<void()> ask_;
-    std::shared_ptr<JournalWorker> worker_;  // outlives us where its thread does
-    std::thread thread_;
+    std::shared_ptr<JournalWorker> worker_;  // outlives us where the disk hangs
+    bool open_ = false;
     std::string scratch_;
     std::uint64_t number_ = 0;         // of the current segment
     std::uint64_t segment_bytes_ = 0;  // records in it

@@ -11,6 +11,13 @@ constexpr std::size_t piece_bytes = 256U << 10U;
 // One for each segment that is begun while the worker is held up, and each flush.
 constexpr std::size_t marks_max = 64;
 
+// If the disk is too slow for these threads, each journal writes more records with one sync.
+const port::WorkerPool& journal_pool() {
+    static const port::WorkerPool pool{
+        {.size = 4, .hangs_after = std::chrono::milliseconds{500}, .threads_max = 32}};
+    return pool;
+}
+
 }  // namespace
 
 JournalWorker::JournalWorker(JournalWorkerOptions options, SegmentWriter writer, port::FileDescriptor folder)
@@ -21,7 +28,8 @@ JournalWorker::JournalWorker(JournalWorkerOptions options, SegmentWriter writer,
       marks_{marks_max},
       failing_{static_cast<bool>(writer_.trouble())},
       begun_{std::chrono::steady_clock::now()},
-      ended_{end_.get_future()} {
+      ended_{end_.get_future()},
+      tasks_{journal_pool()} {
     publish_trouble();
 }
 
@@ -53,13 +61,28 @@ bool JournalWorker::half_empty() const { return ring_.write_available() >= optio
 
 void JournalWorker::wake() {
     if (woken_.exchange(true)) return;
-    const std::scoped_lock lock{bell_mutex_};
-    bell_.notify_one();
+    tasks_.post([self = shared_from_this()] {
+        self->woken_.exchange(false);  // sees what was offered before each wake that this one stands for
+        if (!self->stopping_) self->work();
+    });
+}
+
+void JournalWorker::start() {
+    tasks_.post_after(options_.sync_every, [weak = weak_from_this()] {
+        const auto self = weak.lock();
+        if (!self || self->stopping_) return;
+        self->work();
+        self->start();
+    });
 }
 
 void JournalWorker::stop() {
-    stopping_ = true;
-    wake();
+    if (stopping_.exchange(true)) return;
+    tasks_.post([self = shared_from_this()] {
+        self->work();
+        self->folder_ = {};  // a successor in this process may open it
+        self->end_.set_value(!self->failing_);
+    });
 }
 
 void JournalWorker::publish_trouble() {
@@ -70,17 +93,6 @@ void JournalWorker::publish_trouble() {
 DiskTrouble JournalWorker::trouble() const {
     const std::uint64_t v = trouble_;
     return {static_cast<DiskTrouble::What>(v >> 32U), static_cast<int>(v & 0xffffffffU)};
-}
-
-void JournalWorker::run() {
-    while (!stopping_) {
-        std::unique_lock lock{bell_mutex_};
-        bell_.wait_for(lock, options_.sync_every, [this] { return woken_.exchange(false); });
-        lock.unlock();
-        work();
-    }
-    folder_ = {};  // a successor in this process may open it
-    end_.set_value();
 }
 
 void JournalWorker::work() {

@@ -1,5 +1,5 @@
-// The thread between the journal's bounded buffer and its files. One thread offers records and marks, never
-// waiting; run(), on a thread of its own, writes them in order and syncs every so often.
+// Moves a journal's records from its bounded buffer to its files. One thread offers records and marks, never
+// waiting. A pool that all journals share writes them in order and syncs every so often.
 //
 // The buffer is a ring for one producer and one consumer. A mark is a place in the stream of records at which
 // a new segment begins, or up to which somebody waits for the disk. It is put before the records behind it,
@@ -11,19 +11,18 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include <boost/lockfree/spsc_queue.hpp>
 
 #include "observe/journal/segment_writer.hpp"
+#include "port/worker_pool.hpp"
 #include "wire/journal/journal_blocks.hpp"
 
 namespace dynaplan::observe {
@@ -46,8 +45,9 @@ struct JournalWorkerOptions {
     bool compress = false;
 };
 
-class JournalWorker {
+class JournalWorker : public std::enable_shared_from_this<JournalWorker> {
 public:
+    // Throws std::system_error if there is no thread to write on.
     JournalWorker(JournalWorkerOptions options, SegmentWriter writer, port::FileDescriptor folder);
     ~JournalWorker();
     JournalWorker(const JournalWorker&) = delete;
@@ -64,13 +64,13 @@ public:
     void wake();
 
     // Any thread.
+    void start();
+    // Writes what is there, if the disk lets it, and unlocks the folder.
     void stop();
     void set_kept_bytes(std::uint64_t bytes) { new_kept_bytes_ = bytes; }
     [[nodiscard]] DiskTrouble trouble() const;
-    [[nodiscard]] std::future<void>& ended() { return ended_; }
-
-    // The worker's thread, until stop(); then writes what is there, if the disk lets it.
-    void run();
+    // After stop(): whether everything was written.
+    [[nodiscard]] const std::shared_future<bool>& ended() const { return ended_; }
 
 private:
     void work();
@@ -99,12 +99,9 @@ private:
     std::atomic<bool> woken_{false};
     std::atomic<std::uint64_t> trouble_{0};         // what in the upper, errno in the lower half
     std::atomic<std::uint64_t> new_kept_bytes_{0};  // 0: unchanged
-    // Not std::counting_semaphore: its timed wait spins and yields first, which many idle journals make
-    // costly.
-    std::mutex bell_mutex_;
-    std::condition_variable bell_;
-    std::promise<void> end_;
-    std::future<void> ended_;
+    std::promise<bool> end_;
+    std::shared_future<bool> ended_;
+    port::TaskQueue tasks_;
 };
 
 }  // namespace dynaplan::observe

@@ -30,6 +30,42 @@ void check_accounted_for(const std::vector<Segment>& segments, std::int64_t n) {
 
 }  // namespace
 
+TEST_CASE("journal: it can be opened and closed without waiting for a disk that hangs") {
+    Bench bench;
+    JournalFolderOptions options = bench.options();
+    options.wait_for_first_segment = false;
+    bench.disk->hold_syncs();
+    const auto journal = Bench::open(options);
+    bench.append(*journal, 10);
+    journal->begin_to_close();
+    CHECK_FALSE(journal->closed().has_value());
+    CHECK_FALSE(JournalFolder::open(options));
+    bench.disk->let_go();
+    REQUIRE(eventually([&] { return journal->closed().has_value(); }));
+    CHECK(journal->closed() == true);
+    CHECK(counters_in(segments_in(bench.folder)) == up_to(10));
+    CHECK(JournalFolder::open(options));
+}
+
+TEST_CASE("journal: one is written while the disk hangs for as many journals as are written at once") {
+    Bench hanging;
+    std::vector<std::unique_ptr<JournalFolder>> held;
+    hanging.disk->hold_syncs();
+    for (int i = 0; i < 4; ++i) {
+        JournalFolderOptions options = hanging.options();
+        options.folder += std::to_string(i);
+        options.wait_for_first_segment = false;
+        held.push_back(Bench::open(options));
+    }
+    REQUIRE(eventually([&] { return hanging.disk->syncs == 4; }));
+    Bench bench;
+    const auto journal = Bench::open(bench.options());
+    bench.append(*journal, 10);
+    CHECK(journal->flush(long_enough));
+    CHECK(counters_in(segments_in(bench.folder)) == up_to(10));
+    hanging.disk->let_go();
+}
+
 TEST_CASE("journal folder: a short trouble loses nothing, shows in the state, and ends the segment") {
     Bench b;
     auto journal = b.open(b.options());
