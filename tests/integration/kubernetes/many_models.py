@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
-"""Measures the API requests, the CPU and the memory of the chart's planner with many steady models, on a real API server.
+"""Measures the chart's planner with many steady models on a real API server: its start, API requests, CPU, memory, threads and /healthz.
 
 The Deployments' pods are ready and scraped. Pods of others share their namespace."""
 
 import argparse
 import collections
 import concurrent.futures
+import contextlib
 import datetime
+import http.client
 import ipaddress
 import json
+import multiprocessing
 import os
 import pathlib
 import re
@@ -35,6 +38,8 @@ from scrape_load import Fleet  # noqa: E402
 Json = dict[str, Any]
 PAGE_BYTES = 50_000
 SETUP_TIMEOUT_S = 900
+PROBE_INTERVAL_S = 0.02
+STATUS_INTERVAL_S = 0.5  # asking more often would slow the start
 # EndpointSlices reject loopback addresses, so behind Services the pods have others, which a proxy rewrites.
 LOOPBACK, ROUTED = "127.18.", "198.18."
 
@@ -80,6 +85,41 @@ def cpu_seconds(planner: Planner) -> float:
 def total(planner: Planner, metric: str, wanted_label: str) -> float:
     """The sum over all deployments."""
     return sum(map(float, re.findall(rf"^{metric}{{.*{wanted_label}.*}} (\S+)$", str(planner.call("GET", "/metrics")[1]), re.MULTILINE)))
+
+
+class HealthProbe:
+    """Asks for /healthz from a process of its own, where no thread of the harness delays it. Also counts the planner's threads."""
+
+    def __init__(self, port: int) -> None:
+        context = multiprocessing.get_context("spawn")
+        self.longest_s, self.most_threads, self.pid = context.Value("d", 0.0), context.Value("i", 0), context.Value("i", 0)
+        ready = context.Event()
+        process = context.Process(target=self.run, args=(port, ready), daemon=True)
+        process.start()
+        self.process = process  # only now, because the new process gets a copy of this object
+        ready.wait()
+
+    def run(self, port: int, ready: Any) -> None:
+        ready.set()
+        while True:
+            time.sleep(PROBE_INTERVAL_S)
+            begun = time.monotonic()
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection, contextlib.suppress(OSError):
+                connection.request("GET", "/healthz")  # It is refused until the planner listens.
+                connection.getresponse().read()
+                self.longest_s.value = max(self.longest_s.value, time.monotonic() - begun)
+                if self.pid.value:
+                    self.most_threads.value = max(self.most_threads.value, len(os.listdir(f"/proc/{self.pid.value}/task")))
+
+    def take_longest_s(self) -> float:
+        """Since the last call."""
+        longest_s: float = self.longest_s.value
+        self.longest_s.value = 0.0
+        return longest_s
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.join()
 
 
 class ManyModels(PodCase):
@@ -154,19 +194,26 @@ class ManyModels(PodCase):
         planner_pod = self.install()
         pod_bytes = max(map(self.create_model, self.hosts))
         for_each(self.create_other_pod, range(self.options.others))
-        planner = self.run_pod(planner_pod)
+        ports = {port["name"]: self.port() for port in planner_pod["spec"]["containers"][0]["ports"]}
+        probe = self.closing(HealthProbe(ports["metrics"]))
+        started = time.monotonic()
+        planner = self.run_pod(planner_pod, ports=ports)
+        probe.pid.value = planner.process.pid
 
         def is_steady() -> bool:
+            time.sleep(STATUS_INTERVAL_S)
             leads = [one["leader"] and not one["advisory"] for one in planner.call("GET", "/v1/status")[1]["deployments"]]
             return leads == [True] * models and total(planner, "dynaplan_scrape_targets", 'state="up"') == pods
 
-        started = time.time()
         until(is_steady, "the planner leads all models and scrapes all pods", SETUP_TIMEOUT_S)
-        print(f"all models run {time.time() - started:.1f} s after the planner began to listen")
+        print(f"all models can be scaled {time.monotonic() - started:.1f} s after the planner was started")
+        wait_at_start_s = probe.take_longest_s()
         cpu_before, log_before = cpu_seconds(planner), len(planner.err.text)
         pages_before, begin, sizes = total(planner, "dynaplan_engine_scrapes_total", 'result="ok"'), time.time(), []
         for _ in range(5):
             time.sleep(seconds / 5)
+            for path in ("/metrics", "/v1/status"):
+                self.assertEqual(planner.call("GET", path)[0], 200)
             sizes.append(memory_mb(planner, "VmRSS"))
         end, cpu = time.time(), cpu_seconds(planner) - cpu_before
         pages = total(planner, "dynaplan_engine_scrapes_total", 'result="ok"') - pages_before
@@ -177,7 +224,9 @@ class ManyModels(PodCase):
             print(f"  {kind}: {count / (end - begin):.2f}")
         print(f"requests a second: {requests.total() / (end - begin):.2f}")
         threads, files = (len(os.listdir(f"/proc/{planner.process.pid}/{folder}")) for folder in ("task", "fd"))
-        print(f"CPU: {cpu / (end - begin):.2f} cores; {threads} threads, {files} open files")
+        print(f"CPU: {cpu / (end - begin):.2f} cores; {threads} threads (at most {probe.most_threads.value}), {files} open files")
+        print(f"longest wait of /healthz: {wait_at_start_s:.3f} s during the start, {probe.take_longest_s():.3f} s afterwards")
+        self.assertTrue(probe.process.is_alive() and probe.most_threads.value, "/healthz was not probed")
         print(f"peak memory: {memory_mb(planner, 'VmHWM'):.0f} MB (after each fifth: {', '.join(f'{size:.0f}' for size in sizes)})")
         self.assertEqual({self.api.get("deployments", name)["metadata"]["generation"] for name in self.hosts}, {1}, "a model was scaled")
         self.assertNotIn("lost leadership", planner.err.text[log_before if self.options.discover else 0:])
