@@ -29,6 +29,7 @@ app_serve_src = files(
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
   'watch/pool_metrics.cpp', 'watch/quota_metrics.cpp', 'watch/usage_metrics.cpp',
+  'retention/removed_models.cpp', 'retention/report_files.cpp',
   'usage/decision_notes.cpp', 'usage/history_json.cpp',
   'usage/ledger_file.cpp', 'usage/stored_usage.cpp', 'usage/usage_meter.cpp', 'usage/usage_rates.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',

@@ -55,6 +55,18 @@ class Watch(LiveCase):
         until(lambda: planner.metric(WRITTEN) >= 2, "two reports")
         self.assertEqual([path.name for path in (self.folder / "reports").iterdir()], ["planner.html"])
 
+    def test_old_reports_are_deleted_but_not_those_of_an_earlier_release(self) -> None:
+        earlier = self.folder / "reports" / "planner_report_20260101_000000_001.html"
+        earlier.parent.mkdir()
+        earlier.write_text("<html></html>\n")
+        planner = self.watched(TWO_SECONDS, "retention.reports_mb=2")
+        until(lambda: planner.metric(WRITTEN) >= 2, "two reports")
+        self.assertEqual(planner.stop(), 0)
+        oldest, newest = self.reports()
+        self.assertEqual(oldest, earlier)
+        self.assertFalse(newest.name.endswith("_001.html"))
+        self.assertEqual(list(earlier.parent.glob("*.gz")), [newest.with_suffix(".log.jsonl.gz")])
+
     def test_a_short_run_leaves_no_report(self) -> None:
         planner = self.watched()
         until(lambda: planner.metric("dynaplan_load_ticks_total") >= 2, "two ticks")

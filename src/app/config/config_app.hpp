@@ -266,6 +266,13 @@ struct JournalConfig {
     bool compress = true;
 };
 
+// When stored data is deleted. Empty: never.
+struct RetentionConfig {
+    std::optional<double> reports_mb = 512.0;
+    std::optional<double> removed_models_days = 35.0;    // longer than the load history reaches back
+    std::optional<double> removed_ledgers_days = 401.0;  // as long as a ledger reaches back
+};
+
 // The planner that owns the GPUs, for environment global-planner.
 struct GlobalPlannerPlace {
     std::optional<std::string> url;
@@ -357,6 +364,7 @@ struct AppConfig {
     GlobalPlannerPlace global_planner;
     ScaleRequestsConfig scale_requests;
     JournalConfig journal;
+    RetentionConfig retention;
     LogConfig log;
 };
 

@@ -328,6 +328,19 @@ std::vector<AppField> service_rows() {
         row<&C::journal, &J::compress>(
             "journal", "compress", {},
             "Compress the journal. false writes format 1, which releases up to 0.4.0 read."),
+        row<&C::retention, &RetentionConfig::reports_mb>("retention", "reports_mb",
+                                                         {.unit = "MB", .minimum = 0, .maximum = 1e9},
+                                                         "Maximum size of the periodic reports, divided "
+                                                         "equally among the deployments. Each keeps at least "
+                                                         "its newest. null keeps all."),
+        row<&C::retention, &RetentionConfig::removed_models_days>(
+            "retention", "removed_models_days", {.minimum = 0, .maximum = 1e5},
+            "Days until the journal, histories, decisions and reports of a removed deployment are deleted. "
+            "null keeps them, and its ledger too."),
+        row<&C::retention, &RetentionConfig::removed_ledgers_days>(
+            "retention", "removed_ledgers_days", {.minimum = 0, .maximum = 1e5},
+            "Days until the ledger of a removed deployment is deleted, but not before its other data. null "
+            "keeps it."),
         row<&C::log, &LogConfig::format>("log", "format", {},
                                          "Log format. json writes one object per line with time, level and "
                                          "message, plus the full record for a decision."),

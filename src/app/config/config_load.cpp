@@ -120,11 +120,18 @@ private:
         has_shared_budget_ = find("max_gpu_budget") != nullptr;
         share.journal_dir = JournalConfig{}.dir;
         if (const Setting* dir = find("journal.dir")) share_journal_dir(*dir);
+        share.decisions_dir = text_or("decisions.path", DecisionsConfig{}.path);
+        share.reports_dir = text_or("report_output_dir", ReportConfig{}.output_dir);
         gather_entry(*entry, request_.allow_unknown, own_);
         for (const auto& [path, setting] : own_.settings) gathered_.settings[path] = setting;
         gathered_.problems.insert(gathered_.problems.end(), own_.problems.begin(), own_.problems.end());
         gathered_.warnings.insert(gathered_.warnings.end(), own_.warnings.begin(), own_.warnings.end());
         return true;
+    }
+
+    std::string text_or(const char* field, const std::string& standard) {
+        const Setting* setting = find(field);
+        return setting != nullptr ? std::get<std::string>(setting->value) : standard;
     }
 
     void share_journal_dir(const Setting& dir) {
@@ -156,6 +163,10 @@ private:
         if (!out_.share) return;
         if (const Setting* dir = find("journal.dir"); dir != nullptr && dir->origin.kind == Kind::flag)
             share_journal_dir(*dir);
+        for (const auto& [field, folder] : {std::pair{"decisions.path", &out_.share->decisions_dir},
+                                            std::pair{"report_output_dir", &out_.share->reports_dir}}) {
+            if (!own_.settings.contains(field)) *folder = text_or(field, *folder);  // now with the flags
+        }
         if (const Setting* least = find("min_gpu_budget")) {
             const auto gpus = std::get<std::int64_t>(least->value);
             if (least->origin.kind == Kind::flag || !own_.settings.contains("min_gpu_budget")) {

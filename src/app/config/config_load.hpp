@@ -55,6 +55,9 @@ struct DeploymentShare {
     std::optional<std::string> journal_dir;  // in which each has a folder
     budget::Quotas quotas{};
     bool discovered = false;  // by its label
+    // As journal_dir.
+    std::string decisions_dir{};
+    std::string reports_dir{};
 };
 
 struct Origin {

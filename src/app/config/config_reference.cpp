@@ -189,7 +189,7 @@ std::string config_reference() {
     chapter("Traffic", take_table(rows, {"traffic.", "gateway.", "warmup."}));
     chapter("Decisions",
             take_table(rows, {"decisions.", "kubernetes.", "etcd.", "global_planner.", "scale_requests."}));
-    chapter("Listeners, journal and log", take_table(rows, {"http.", "journal.", "log."}));
+    chapter("Listeners, journal and log", take_table(rows, {"http.", "journal.", "retention.", "log."}));
     chapter("Prometheus, profiles and reports", take_table(rows, {""}));
     chapter("pools:", entry_table("pools") +
                           "| `scrape.targets` | list | The pool's engines. If the top-level list has a "
@@ -205,7 +205,8 @@ std::string config_reference() {
             "| `name` | text | | Lowercase letters, digits, `-` and `_`. Used in URLs, directory names and "
             "labels. |\n"
             "| `weight` | number, above 0 | `1` | Relative cost of a request that misses its targets. |\n"
-            "| any other | | | Any top-level field except `http`, `log` and ports. Here, `max_gpu_budget` "
+            "| any other | | | Any top-level field except `http`, `log`, `retention` and ports. Here, "
+            "`max_gpu_budget` "
             "limits this deployment only. |\n");
     chapter("gpu_budgets:",
             "The GPUs of [each type](../guides/shared-gpus.md#budgets-by-gpu-type) that all deployments "

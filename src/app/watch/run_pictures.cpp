@@ -81,6 +81,8 @@ RunPictures::RunPictures(const LoadedConfig& loaded)
       report_detail_{of_report(loaded)},
       recent_{settings_of(loaded), window, of_dashboard(loaded)} {
     if (config_.interval_hours) since_report_.emplace(settings_of(loaded), report_detail_);
+    if (const auto megabytes = loaded.config.retention.reports_mb; megabytes && since_report_)
+        quota_.emplace(*megabytes);
 }
 
 void RunPictures::know(Role role, const Capabilities& card) {
@@ -115,6 +117,13 @@ void RunPictures::finish() {
     if (written_ > 0 && since_report_ && since_report_->totals().ticks > 0) write_report();
 }
 
+void RunPictures::delete_old_reports() {
+    if (!quota_) return;
+    if (const auto trimmed = trim_reports(config_.output_dir, quota_->bytes()); !trimmed)
+        spdlog::warn("report_output_dir: {}; make it writable, or set retention.reports_mb to null",
+                     trimmed.error().message);
+}
+
 void RunPictures::write_report() {
     if (const auto path = try_report(); path) {
         ++written_;
@@ -123,6 +132,7 @@ void RunPictures::write_report() {
         ++failed_;
         spdlog::error("report_output_dir: {}; retrying at the next report interval", path.error().message);
     }
+    delete_old_reports();
     since_report_ = report::Collector::after(*since_report_, report_detail_);
 }
 
@@ -137,10 +147,11 @@ Result<std::string> RunPictures::try_report() {
         fmt::format("planner_report_{}_{:03}.html", file_stamp(seconds_of(since_report_->last())),
                     written_ + failed_ + 1));
     const fs::path path = folder / name;
-    if (auto done = write_whole(path, observe::report_page(report::page_data(picture))); !done)
+    if (auto done = write_whole(path, observe::report_page(report::page_data(picture)) + report_mark(path));
+        !done)
         return tl::unexpected{done.error()};
     if (config_.write_gzip_log) {
-        const fs::path log = folder / (path.stem().string() + ".log.jsonl.gz");
+        const fs::path log = folder / report_log_of(path).filename();
         if (auto done = write_whole(log, wire::gzip_member(report::json_lines(picture))); !done)
             return tl::unexpected{done.error()};
     }

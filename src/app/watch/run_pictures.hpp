@@ -3,7 +3,8 @@
 //
 // Reports stand as Dynamo names them, planner_report_DATE_TIME_NUMBER.html, or under the one name that the
 // configuration gives, and cover the time since the last one. A folder that cannot be written costs that
-// report, is logged and counted, and the next one is tried.
+// report, is logged and counted, and the next one is tried. Old reports are deleted
+// (app/retention/report_files.hpp).
 #pragma once
 
 #include <atomic>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "app/config/config_load.hpp"
+#include "app/retention/report_files.hpp"
 #include "core/result.hpp"
 #include "report/recent_run.hpp"
 #include "report/run_picture.hpp"
@@ -50,9 +52,11 @@ public:
 private:
     [[nodiscard]] report::RunPicture picture_of(const report::Collector&) const;
     void write_report();
+    void delete_old_reports();
     Result<std::string> try_report();
 
     ReportConfig config_;
+    std::optional<ReportQuota> quota_;  // empty: all reports are kept
     report::Detail report_detail_;
     report::RecentRun recent_;
     std::optional<report::Collector> since_report_;  // empty: no reports

@@ -64,7 +64,7 @@ annotations:
 
 {{/* Matches the top-level names that apply to the whole process. */}}
 {{- define "dynaplan.processSettings" -}}
-^((http|log)(\..*)?|.*_port|enable_runtime_reconfiguration|runtime_warmup_trace_dir|deployments)$
+^((http|log|retention)(\..*)?|.*_port|enable_runtime_reconfiguration|runtime_warmup_trace_dir|deployments)$
 {{- end }}
 
 {{/* The planner's configuration file. */}}
