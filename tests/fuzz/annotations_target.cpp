@@ -24,7 +24,9 @@ std::string labelled_model_problem(const app::LabelledModel& model) {
     if (loaded.config.kubernetes.name_space != model.name_space()) return "another namespace";
     if (!loaded.share || loaded.share->weight != 1.0 || loaded.share->own_most_gpus)
         return "a weight or a budget";
-    const auto is_own = [](const app::ScrapeEntry& target) { return target.workload && !target.path; };
+    const auto is_own = [](const app::ScrapeEntry& target) {
+        return target.workload && target.path.value_or("/").starts_with('/');
+    };
     return std::ranges::all_of(loaded.config.scrape.targets, is_own) ? "" : "a foreign scrape target";
 }
 
