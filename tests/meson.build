@@ -74,6 +74,8 @@ endforeach
 foreach name : ['models_kinds_test']
   test(name, find_program('python3'), suite: 'unit', timeout: 600, depends: dynaplan, args: [files('program/' + name + '.py'), dynaplan])
 endforeach
+test('models_engines_test', find_program('python3'), suite: 'unit', timeout: 600, depends: dynaplan,
+  args: [files('program/models_engines_test.py'), dynaplan])
 # Likewise: build/tests/live_load, the engines of the live measurements and fault tests.
 live_load = executable('live_load', 'live/load.cpp', dependencies: [bus_dep, wire_dep, zmq_dep, cli_dep])
 bare_reader = executable('bare_reader', 'live/bare_reader.cpp', dependencies: [zmq_dep], build_by_default: false)

@@ -83,7 +83,7 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
     "net": {"http": set(), "etcd": {"http"}, "kube": {"http"}},
     "bus": {"nats": set(), "zmq": set()},
     "connector": {"etcd": set(), "file": set(), "kube": set(), "global": set()},
-    "traffic": {"frontend": set(), "models": set()},
+    "traffic": {"frontend": set(), "models": set(), "replica": set()},
     "runtime": {"api": set()},
     "observe": {"journal": set()},
     "plan": {

@@ -18,6 +18,7 @@
 #include "app/adapters/watched_file.hpp"
 #include "app/config/target_file.hpp"
 #include "core/plural.hpp"
+#include "traffic/replica/replica_scraper.hpp"
 #include "traffic/scrape_fleet.hpp"
 
 namespace dynaplan::app {
@@ -132,14 +133,17 @@ private:
         Targets targets{};
         bool read = false;
         std::string error{};
-        std::string content{};  // of a file, as last accepted
-        std::string warning{};  // about pods that are left out
+        std::string content{};    // of a file, as last accepted
+        std::string warning{};    // about pods that are left out
+        bool hides_load = false;  // of a replica that is left out
+        traffic::KnownPlace known_place{};
     };
     struct Scraped {
         port::ScrapeTarget target;
         traffic::TargetOrigin origin{};
         bool gets_token = true;
-        std::vector<std::unique_ptr<traffic::ScrapeLoop>> loops{};  // one for each page
+        traffic::KnownPlace* known_place = nullptr;  // of its list
+        std::unique_ptr<traffic::ReplicaScraper> scraper{};
     };
 
     Result<void> open_list(List& list) {
@@ -179,6 +183,7 @@ private:
                     " are unknown; if the API server is up, allow list and watch on pods, or name a service");
         const discovery::PodTargets found = discovery::pod_targets(*pods, target_options(list.entry));
         warn(list, found.problem);
+        list.hides_load = found.hides_load;
         take_list(list, found.targets);
     }
 
@@ -229,8 +234,9 @@ private:
     void publish_lists() {
         fleet_.listed(
             std::ranges::all_of(lists_, [this](const List& list) { return list.read && !awaits_pods(list); }),
-            engine_skipped_ ||
-                std::ranges::any_of(lists_, [](const List& list) { return !list.error.empty(); }));
+            engine_skipped_ || std::ranges::any_of(lists_, [](const List& list) {
+                return !list.error.empty() || list.hides_load;
+            }));
     }
 
     void skip(const port::ScrapeTarget& target, const std::string& reason) {
@@ -251,12 +257,15 @@ private:
 
     [[nodiscard]] Claims pool_claims() const {
         Claims claims;
+        const auto add = [&claims](const std::string& url, const ScrapeEntry& entry) {
+            Claim& claim = claims.try_emplace(url, Claim{entry.role, {}}).first->second;
+            if (std::ranges::count(claim.pools, entry.pool) == 0) claim.pools.push_back(entry.pool);
+        };
         for (const List& list : lists_) {
             if (list.entry.pool.empty()) continue;
             for (const port::ScrapeTarget& target : list.targets) {
-                Claim& claim = claims.try_emplace(target.url, Claim{list.entry.role, {}}).first->second;
-                if (std::ranges::count(claim.pools, list.entry.pool) == 0)
-                    claim.pools.push_back(list.entry.pool);
+                add(target.url, list.entry);
+                for (const port::PagePlace& place : target.places) add(place.urls.front(), list.entry);
             }
         }
         return claims;
@@ -267,7 +276,7 @@ private:
         const Mode mode = config_.planner.mode;
         std::map<std::string, Scraped> merged;
         std::set<std::string> urls;
-        for (const List& list : lists_) {
+        for (List& list : lists_) {
             if (list.only_names_pool) continue;
             for (port::ScrapeTarget target : list.targets) {
                 if (is_left_out(list, target)) continue;
@@ -280,8 +289,9 @@ private:
                 } else if (target.state == port::PodState::ready && !urls.insert(target.url).second) {
                     skip(target, "it repeats an earlier target");
                 } else if (merged
-                               .emplace(target.worker_id, Scraped{target, target_origin(list.entry),
-                                                                  gets_scrape_token(list.entry)})
+                               .emplace(target.worker_id,
+                                        Scraped{target, target_origin(list.entry),
+                                                gets_scrape_token(list.entry), &list.known_place})
                                .first->second.target.url != target.url) {
                     skip_engine(target,
                                 "another target has the ID " + target.worker_id + "; set a unique worker_id");
@@ -300,6 +310,7 @@ private:
             const auto found = wanted.find(entry.first);
             if (found != wanted.end() && found->second.target.url == entry.second.target.url &&
                 found->second.target.more_urls == entry.second.target.more_urls &&
+                found->second.target.places == entry.second.target.places &&
                 found->second.gets_token == entry.second.gets_token &&
                 found->second.target.role == entry.second.target.role)
                 return false;
@@ -307,7 +318,8 @@ private:
             return true;
         });
         for (auto& [id, engine] : wanted) {
-            if (scraped_.contains(id)) {
+            if (const auto running = scraped_.find(id); running != scraped_.end()) {
+                running->second.scraper->set_state(engine.target.state);
                 fleet_.set_state(id, engine.target.state);
             } else {
                 start(std::move(engine));
@@ -325,17 +337,20 @@ private:
 
     void start(Scraped engine) {
         const std::string id = engine.target.worker_id;
-        for (std::size_t page = 0; page <= engine.target.more_urls.size(); ++page) {
-            auto loop = traffic::ScrapeLoop::open(
-                io_, page == 0 ? engine.target.url : engine.target.more_urls[page - 1],
-                engine.gets_token ? options_ : options_without_token_,
-                [this, id, page](traffic::ScrapeResult result, const std::string& text) {
-                    return fleet_.take(id, result, text, scrape_clock(), page);
-                });
-            if (!loop) return skip_engine(engine.target, loop.error().message + "; correct the target");
-            engine.loops.push_back(std::move(*loop));
-        }
-        fleet_.add(engine.target, engine.origin);
+        traffic::ReplicaScraper::Callbacks callbacks{
+            [this, id](std::size_t page, traffic::ScrapeResult result, const std::string& text) {
+                return fleet_.take(id, result, text, scrape_clock(), page);
+            },
+            [this](const port::ScrapeTarget& target) {
+                spdlog::info("scrape: found the metrics of {} at {}", target.worker_id, target.url);
+                fleet_.move(target);
+            }};
+        engine.scraper = std::make_unique<traffic::ReplicaScraper>(
+            io_, engine.target, engine.gets_token ? options_ : options_without_token_, *engine.known_place,
+            std::move(callbacks));
+        if (const auto started = engine.scraper->start(); !started)
+            return skip_engine(engine.target, started.error().message + "; correct the target");
+        fleet_.add(engine.scraper->target(), engine.origin);
         scraped_.emplace(id, std::move(engine));
     }
 

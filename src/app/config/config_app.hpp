@@ -157,8 +157,8 @@ struct ScrapeEntry {
     std::optional<std::string> port{};  // of the Service's endpoints: a name, a number or a range of numbers
     std::optional<Role> role{};
     std::optional<std::string> worker_id{};          // with url; empty: HOST:PORT
-    std::optional<std::string> path{};               // with service; empty: /metrics
-    std::optional<std::int64_t> pods_per_replica{};  // with service
+    std::optional<std::string> path{};               // with service or workload
+    std::optional<std::int64_t> pods_per_replica{};  // likewise
     std::optional<std::string> workers{};            // the URL of a router's list
     std::optional<std::string> token_file{};         // for that URL
     std::optional<bool> trust_workers{};             // the listed addresses get scrape.token_file
@@ -247,6 +247,7 @@ struct KubernetesConfig {
     std::vector<std::string> discover_namespaces;  // "*": all; empty: no models are discovered
     std::int64_t max_models = 250;
     std::int64_t max_models_per_namespace = 100;
+    std::vector<std::string> gpu_resources;  // they count as GPUs, besides the known ones
 };
 
 struct HttpConfig {

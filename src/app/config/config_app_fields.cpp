@@ -429,6 +429,10 @@ std::span<const ListField> list_fields() {
          .help = "Namespaces in which workloads with the label dynaplan/managed=true become models. \"*\" "
                  "stands for all. With any, max_gpu_budget defaults to unlimited. See docs/guides/teams.md.",
          .texts = &list_at<&C::kubernetes, &KubernetesConfig::discover_namespaces>},
+        {.path = "kubernetes.gpu_resources",
+         .help = "Names of resources, device classes and DRA drivers that count as GPUs, besides the known "
+                 "ones. See docs/guides/engines.md.",
+         .texts = &list_at<&C::kubernetes, &KubernetesConfig::gpu_resources>},
         {.path = "etcd.endpoints",
          .environment = "ETCD_ENDPOINTS",
          .help = "URLs of the etcd members.",

@@ -166,6 +166,11 @@ std::vector<Problem> workload_problems(const AppConfig& config) {
     const KubernetesConfig& kubernetes = config.kubernetes;
     std::vector<Problem> problems;
     check_discovered_namespaces(config, problems);
+    if (std::ranges::count(kubernetes.gpu_resources, "") > 0)
+        problems.push_back({"kubernetes.gpu_resources", "has an empty name; remove it"});
+    if (!kubernetes.gpu_resources.empty() && config.deployment.environment != DeployedBy::kubernetes &&
+        kubernetes.discover_namespaces.empty())
+        problems.push_back({"kubernetes.gpu_resources", "requires environment: kubernetes; remove it"});
     check_pool_workloads(config, problems);
     check_workload_targets(config, problems);
     if (!config.pools.empty() && !kubernetes.shrink_when_not_ready.value_or(true))

@@ -16,8 +16,8 @@ namespace dynaplan::discovery {
 struct TargetOptions {
     std::optional<std::string> port;
     std::optional<Role> role;
-    std::string path = "/metrics";
-    std::int64_t pods_per_replica = 1;
+    std::optional<std::string> path{};
+    std::optional<std::int64_t> pods_per_replica{};
 };
 
 // `endpoints` are sorted by name.
@@ -26,9 +26,11 @@ std::vector<port::ScrapeTarget> endpoint_targets(std::vector<wire::ServiceEndpoi
 
 struct PodTargets {
     std::vector<port::ScrapeTarget> targets;
-    std::string problem;  // why a pod is left out; empty if none is
+    std::string problem;      // why a pod is left out; empty if none is
+    bool hides_load = false;  // a replica is left out, because only some of its ranks could be read
 };
-// Of the pods that have an address. Of a group only the leader is scraped, unless pods_per_replica is set.
+// One target for each replica whose pods have addresses, with the pages of all its ranks. What the options
+// leave open is found from the pods' annotations, arguments and ports.
 PodTargets pod_targets(std::span<const wire::Pod>, const TargetOptions&);
 
 }  // namespace dynaplan::discovery

@@ -11,18 +11,36 @@ std::optional<PageRound::Outcome> PageRound::add(const port::ScrapeTarget& targe
     slots_.resize(1 + target.more_urls.size());
     slots_.at(page) = {true, result, text, at};
     if (!std::ranges::all_of(slots_, &Slot::fresh)) return std::nullopt;
-    // The replica is gone only if all of its servers are.
-    const bool same = std::ranges::all_of(slots_, [&](const Slot& slot) { return slot.result == result; });
     Outcome outcome;
-    for (std::size_t i = 0; i < slots_.size(); ++i) {
-        Slot& slot = slots_[i];
+    for (Slot& slot : slots_) {
         slot.fresh = false;
         outcome.pages.push_back({slot.text, slot.at});
-        if (slot.result == ScrapeResult::ok || !outcome.error.empty()) continue;
-        outcome.result = same ? result : ScrapeResult::failed;
-        outcome.error = (i == 0 ? target.url : target.more_urls[i - 1]) + ": " + slot.text;
+    }
+    const auto answers = [](const Slot& slot) { return slot.result == ScrapeResult::ok; };
+    const auto failed = std::ranges::find_if_not(slots_, answers);
+    if (failed == slots_.end()) return outcome;
+    const auto index = static_cast<std::size_t>(failed - slots_.begin());
+    outcome.result = shared_failure(target.state);
+    outcome.error = (index == 0 ? target.url : target.more_urls[index - 1]) + ": " + failed->text;
+    if (const auto answering = std::ranges::count_if(slots_, answers); answering > 0) {
+        outcome.error = "only " + std::to_string(answering) + " of its " + std::to_string(slots_.size()) +
+                        " servers answer (" + outcome.error +
+                        "); make each listen on its pod's address, or correct port and pods_per_replica";
     }
     return outcome;
+}
+
+// The replica is gone only if all of its servers are. Those of a pod that is not ready start one by one.
+ScrapeResult PageRound::shared_failure(port::PodState state) const {
+    const ScrapeResult first = slots_.front().result;
+    if (std::ranges::count(slots_, first, &Slot::result) == std::ssize(slots_)) return first;
+    const auto may_be_starting = [](const Slot& slot) {
+        return slot.result == ScrapeResult::ok || slot.result == ScrapeResult::refused ||
+               slot.result == ScrapeResult::unavailable;
+    };
+    return state == port::PodState::unready && std::ranges::all_of(slots_, may_be_starting)
+               ? ScrapeResult::unavailable
+               : ScrapeResult::failed;
 }
 
 void join_pages(std::span<wire::EngineScrape> pages) {

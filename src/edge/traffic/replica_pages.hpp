@@ -38,6 +38,8 @@ private:
         std::string text{};
         Seconds at{};
     };
+    [[nodiscard]] ScrapeResult shared_failure(port::PodState) const;
+
     std::vector<Slot> slots_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <utility>
 
 #include "wire/discovery/worker_list.hpp"
@@ -34,6 +35,14 @@ void ScrapeFleet::emit(EventBody body) {
 void ScrapeFleet::add(const port::ScrapeTarget& target, TargetOrigin origin) {
     engines_.emplace(target.worker_id, Engine{target, origin, !listed_});
     counts_.live_targets.insert(target.worker_id);
+}
+
+void ScrapeFleet::move(const port::ScrapeTarget& target) {
+    Engine& engine = engines_.at(target.worker_id);
+    engine.target.url = target.url;
+    engine.target.more_urls = target.more_urls;
+    engine.round = {};
+    engine.readers.clear();
 }
 
 void ScrapeFleet::set_state(const std::string& worker_id, PodState state) {
@@ -70,8 +79,12 @@ bool ScrapeFleet::take(const std::string& worker_id, ScrapeResult result, const 
     if (engine.target.more_urls.empty())
         return settle(engine, result, text, std::array{TimedPage{text, now}}, now);
     const auto round = engine.round.add(engine.target, page, result, text, now);
-    return round ? settle(engine, round->result, round->error, round->pages, now)
-                 : result == ScrapeResult::ok;
+    if (!round) return result == ScrapeResult::ok;
+    if (!engine.target.partial_pages || round->result != ScrapeResult::ok)
+        return settle(engine, round->result, round->error, round->pages, now);
+    std::string whole;
+    for (const TimedPage& part : round->pages) whole += part.text;
+    return settle(engine, ScrapeResult::ok, "", std::array{TimedPage{whole, round->pages.front().at}}, now);
 }
 
 bool ScrapeFleet::has_drained(const std::string& worker_id, Seconds now) const {
@@ -84,7 +97,7 @@ bool ScrapeFleet::settle(Engine& engine, ScrapeResult result, const std::string&
                          std::span<const TimedPage> pages, Seconds now) {
     const std::string& worker_id = engine.target.worker_id;
     engine.idle = false;
-    const std::pair before{engine.health, engine.holds};
+    const std::tuple before{engine.health, engine.holds, std::exchange(engine.starting, false)};
     // A hold restarts the scale-down window, so in a large fleet single failures would keep it from elapsing.
     const Seconds grace = options_.engine_silent / 2.0;
     if (engine.health == Health::pending) {
@@ -104,7 +117,7 @@ bool ScrapeFleet::settle(Engine& engine, ScrapeResult result, const std::string&
     if (engine.health != Health::unknown) engine.known_at = now;
     const Seconds failing = now - engine.known_at;
     engine.holds = engine.health == Health::unknown && failing >= grace && failing < max_hold;
-    if (before != std::pair{engine.health, engine.holds}) publish();
+    if (before != std::tuple{engine.health, engine.holds, engine.starting}) publish();
     return engine.health == Health::up;
 }
 
@@ -128,6 +141,11 @@ Result<std::vector<wire::EngineScrape>> ScrapeFleet::parse(Engine& engine, std::
         scrapes.push_back(std::move(*scrape));
     }
     join_pages(scrapes);
+    if (const auto ranks = std::ssize(scrapes.front().ranks); ranks < engine.target.ranks)
+        return failure("its pages show only " + std::to_string(ranks) + " of its " +
+                       std::to_string(engine.target.ranks) +
+                       " data-parallel ranks; start SGLang on each pod with --enable-metrics and "
+                       "--enable-metrics-for-all-schedulers");
     return scrapes;
 }
 
@@ -215,14 +233,23 @@ void ScrapeFleet::fail(Engine& engine, ScrapeResult result, const std::string& e
         join(engine, {*engine.target.role, {0}, {}});
     }
     engine.health = may_serve ? Health::unknown : Health::down;
+    engine.starting = !may_serve && engine.origin == TargetOrigin::service && engine.read_at == Seconds{};
+    if (engine.starting) {
+        const std::string remark = engine.target.worker_id + " is starting";
+        if (std::exchange(engine.error, remark) != remark) log(false, remark, now);
+        return;
+    }
     engine.error =
         engine.target.worker_id + (may_serve ? " has an unknown load: " : " is not ready: ") + error;
+    log_failure(engine, result, now);
+}
 
+void ScrapeFleet::log_failure(Engine& engine, ScrapeResult result, Seconds now) {
     constexpr Seconds repeat_after{600.0};
     const auto last = engine.logged_at.find(result);
     if (last != engine.logged_at.end() && (last->second >= engine.up_at || now - last->second < repeat_after))
         return;
-    if (!log(may_serve || !ever_up_, engine.error, now)) return;
+    if (!log(engine.health == Health::unknown || !ever_up_, engine.error, now)) return;
     engine.logged_at[result] = now;
     engine.log_success = true;
 }
@@ -266,12 +293,14 @@ void ScrapeFleet::publish() {
     std::uint64_t unknown = 0;
     bool complete = listed_;
     bool held = false;
+    bool starting = false;
     for (const auto& [id, engine] : engines_) {
         if (engine.target.state == PodState::terminating) continue;
         if (engine.health == Health::up && engine.target.state == PodState::ready) ++up;
         if (engine.health == Health::unknown) ++unknown;
         if (engine.health == Health::pending && engine.initial) complete = false;
         held = held || engine.holds;
+        starting = starting || engine.starting;
     }
     ever_up_ = ever_up_ || up > 0;
     counts_.scrape_targets = {{"up", up}, {"unknown", unknown}, {"down", engines_.size() - up - unknown}};
@@ -280,7 +309,9 @@ void ScrapeFleet::publish() {
     if (unknown > 0)
         counts_.trouble = "failed to scrape " + std::to_string(unknown) + " of " +
                           std::to_string(up + unknown) + " engines";
-    if (up == 0) counts_.trouble = "no engine in scrape.targets is up";
+    if (up == 0)
+        counts_.trouble =
+            starting && unknown == 0 ? "the engines are starting" : "no engine in scrape.targets is up";
     if (complete && !std::exchange(complete_, true)) emit(DiscoveryChanged{true});
     // If no target has ever answered, wrong addresses are more likely than an empty fleet.
     const bool empty_fleet =
@@ -313,7 +344,8 @@ std::vector<std::string> ScrapeFleet::failures() const {
     std::vector<std::string> lines;
     for (const Health health : {Health::unknown, Health::down}) {
         for (const auto& [id, engine] : engines_) {
-            if (engine.health == health && lines.size() < max_lines) lines.push_back(engine.error);
+            if (engine.health == health && !engine.starting && lines.size() < max_lines)
+                lines.push_back(engine.error);
         }
     }
     return lines;

@@ -42,6 +42,8 @@ public:
     ScrapeFleet(ScrapeFleetOptions, port::EventSink&, port::BusCounts&);
 
     void add(const port::ScrapeTarget&, TargetOrigin);
+    // The engine was found at other URLs than those with which it was added.
+    void move(const port::ScrapeTarget&);
     // An engine that is not ready is no replica. Its reports continue, and show when it has drained.
     void set_state(const std::string& worker_id, port::PodState);
     // The pools that claim the engine. It joins each of them with its next page; the planner keeps the first.
@@ -60,7 +62,7 @@ public:
     [[nodiscard]] PerRole<std::int64_t> workers() const;
     // The model that the latest page named.
     [[nodiscard]] const std::string& model() const { return model_; }
-    // One line for each of the first targets that fail.
+    // One line for each of the first targets that fail. A pod that starts does not fail.
     [[nodiscard]] std::vector<std::string> failures() const;
 
 private:
@@ -78,6 +80,7 @@ private:
         bool initial = false;  // listed at startup, so it may have been serving all along
         Health health = Health::pending;
         bool holds = false;
+        bool starting = false;  // its pod is not ready, and it has never answered
         std::optional<Member> member{};
         std::vector<wire::EngineReader> readers{};  // by page
         PageRound round{};
@@ -99,6 +102,7 @@ private:
     void read(Engine&, std::span<const TimedPage>, Seconds now);
     void fail(Engine&, ScrapeResult, const std::string& error, Seconds now);
     void add_outcomes(const Engine&, const std::vector<wire::EngineScrape>&, Role, Seconds now);
+    void log_failure(Engine&, ScrapeResult, Seconds now);
     void sleep(Engine&, Seconds now);
     void join(Engine&, Member);
     void leave(Engine&);

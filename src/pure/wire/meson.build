@@ -19,7 +19,7 @@ wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', '
   'replicas/pending_pods.cpp', 'replicas/pod_list.cpp', 'replicas/scale_history.cpp', 'replicas/removal_order.cpp',
   'discovery/worker_cards.cpp', 'kube/workload.cpp', 'kube/worker_info.cpp', 'plane/zmq_frames.cpp')
 # The table of a workload's pods, and the inventory that is read from it.
-wire_pods_src = files('replicas/managed_workload.cpp',
+wire_pods_src = files('kube/accelerators.cpp', 'replicas/managed_workload.cpp', 'replicas/pod_engine.cpp',
   'replicas/deletion_cost.cpp', 'replicas/pod_table.cpp', 'replicas/pool_inventory.cpp', 'replicas/resource_claim.cpp')
 # What planners say to each other.
 wire_planner_src = files('step/config_update.cpp', 'kube/scale_request_json.cpp')

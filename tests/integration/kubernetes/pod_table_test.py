@@ -102,6 +102,7 @@ class BadInput(TableCase):
     def test_a_pod_without_a_metrics_port(self):
         manifest = self.manifest("vllm", 2)
         del manifest["spec"]["template"]["spec"]["containers"][0]["ports"]
+        manifest["spec"]["template"]["spec"]["containers"][0]["image"] = "registry.invalid/engine"  # which has no usual port
         manifest["spec"]["template"]["metadata"]["annotations"] = {"prometheus.io/port": str(self.kubelet.port)}
         self.create_model(manifest)
         pod = self.kubelet.serving()[0].name

@@ -13,6 +13,8 @@ test('app kubernetes', executable('app_kubernetes_test', files('adapters/kube_ac
 test('app labels', executable('app_labels_test', files('serve/model_review_test.cpp'), dependencies: [app_dep, test_dep]), suite: 'unit')
 test('app retention', executable('app_retention_test', files('retention/retention_test.cpp'),
   include_directories: include_directories('../..'), dependencies: [app_dep, test_dep]), suite: 'unit')
+test('app engines', executable('app_engines_test', files('adapters/deployed_engines_test.cpp'), dependencies: [app_dep, json_dep, test_dep]),
+  suite: 'unit')
 # The program as a user runs it, and as a program in another language drives it.
 foreach name : ['profile_program_test', 'replay_program_test', 'step_program_test', 'upgrade_program_test', 'trace_program_test', 'warm_up_program_test',
     'help_test', 'trace_layouts_test', 'simulate_journal_test', 'simulate_limits_test']

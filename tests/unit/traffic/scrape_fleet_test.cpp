@@ -69,7 +69,9 @@ TEST_CASE("scrape fleet: a replica with two pages is gone only if both refuse co
     };
     CHECK(round(ScrapeResult::ok, ScrapeResult::ok));
     CHECK_FALSE(round(ScrapeResult::ok, ScrapeResult::refused));
-    CHECK(pair.fleet.failures() == std::vector<std::string>{"c has an unknown load: http://c:2: refused"});
+    REQUIRE(pair.fleet.failures().size() == 1);
+    CHECK(pair.fleet.failures().front().starts_with(
+        "c has an unknown load: only 1 of its 2 servers answer (http://c:2: refused); make each"));
     CHECK(pair.members.contains("c"));
     round(ScrapeResult::refused, ScrapeResult::refused);
     CHECK_FALSE(pair.members.contains("c"));
@@ -200,6 +202,54 @@ TEST_CASE("scrape fleet: a pod that is still starting blocks nothing") {
         CHECK_FALSE(pair.held);
         CHECK_FALSE(pair.members.contains("b"));
     }
+}
+
+TEST_CASE("scrape fleet: a pod whose servers start one by one is no failure until it has answered") {
+    ScrapedPair pair{TargetOrigin::service};
+    pair.run(2, ScrapeResult::ok);
+    pair.fleet.add({"http://c:1", "c", Role::decode, port::PodState::unready, {"http://c:2"}},
+                   TargetOrigin::service);
+    const auto round = [&](ScrapeResult first, ScrapeResult second) {
+        pair.run(1, ScrapeResult::ok);
+        pair.fleet.take("c", first, llama_page(0), pair.now, 0);
+        pair.fleet.take("c", second, llama_page(0), pair.now, 1);
+    };
+    round(ScrapeResult::refused, ScrapeResult::refused);
+    round(ScrapeResult::ok, ScrapeResult::refused);
+    CHECK(pair.fleet.failures().empty());
+    CHECK(pair.warnings == 0);
+    CHECK_FALSE(pair.held);
+    round(ScrapeResult::ok, ScrapeResult::ok);
+    round(ScrapeResult::refused, ScrapeResult::refused);
+    CHECK(pair.fleet.failures().size() == 1);
+}
+
+TEST_CASE("scrape fleet: partial pages are read as one, and must show all ranks") {
+    ScrapedPair pair{TargetOrigin::service};
+    pair.fleet.add({.url = "http://c:1",
+                    .worker_id = "c",
+                    .role = Role::decode,
+                    .more_urls = {"http://d:1"},
+                    .partial_pages = true,
+                    .ranks = 2},
+                   TargetOrigin::service);
+    const auto page_of_rank = [](const std::string& rank) {
+        const std::string labels = "{dp_rank=\"" + rank + "\"} 0\n";
+        return "sglang:num_running_reqs" + labels + "sglang:num_queue_reqs" + labels;
+    };
+    const auto round = [&](const std::string& of_worker) {
+        pair.run(1, ScrapeResult::ok);
+        pair.fleet.take("c", ScrapeResult::ok, page_of_rank("0"), pair.now, 0);
+        return pair.fleet.take("c", ScrapeResult::ok, of_worker, pair.now, 1);
+    };
+    CHECK_FALSE(round(""));
+    CHECK_FALSE(round(""));
+    CHECK(pair.held);
+    CHECK_FALSE(pair.reporting.contains("c"));
+    CHECK(pair.fleet.failures().at(0).starts_with("c has an unknown load: its pages show only 1 of its 2"));
+    round(page_of_rank("1"));
+    CHECK(round(page_of_rank("1")));
+    CHECK(pair.reporting.contains("c"));
 }
 
 TEST_CASE("scrape fleet: a listed engine that is unreachable at startup counts as a replica") {

@@ -33,6 +33,13 @@ std::string missing_power_cap(const wire::GraphPool& pool) {
            (pool.power_annotation ? " (it is '" + *pool.power_annotation + "')" : "");
 }
 
+std::string missing_gpus(const wire::GraphPool& workload, const std::string& setting) {
+    return workload.name +
+           " has no GPU count: request GPUs in its pods' resources, or set the annotation dynaplan/gpus (for "
+           "a listed model, " +
+           setting + "); the planner's kubernetes.gpu_resources can name other accelerators";
+}
+
 // `section` begins the names of the settings that override what is found.
 Capabilities read_limits(const wire::GraphPool& pool, const std::string& section, const Capabilities& stated,
                          DeploymentRead& read) {
@@ -83,7 +90,9 @@ void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, De
         read.notes.push_back(pool.name + ": its GPUs are read from the claims of its pods");
     } else if (!cost.gpus) {
         const auto fault = pool.gpus ? wire::GraphFault::gpus_invalid : wire::GraphFault::gpus_not_given;
-        const std::string why = wire::text_of({fault, role, {pool.name}, pool.gpus.value_or("")});
+        const std::string why = scales_workloads(c) && !pool.gpus
+                                    ? missing_gpus(pool, std::string{to_string(role)} + "_engine_num_gpu")
+                                    : wire::text_of({fault, role, {pool.name}, pool.gpus.value_or("")});
         if (!rules.configured) return add_once(read.problems, why);
         read.remarks.push_back(why + "; using " + std::to_string(rules.configured->count()) +
                                " from the configuration");
@@ -114,8 +123,11 @@ void read_named_pool(const AppConfig& c, const wire::WorkerGraph& graph, std::si
     const wire::CostRules rules = cost_rules(c, config);
     const wire::PoolCost cost = wire::CostTracker{rules}.update(graph, *pool);
     if (!cost.gpus && !rules.configured && !pool->claims_devices) {
-        read.problems.push_back(setting("gpus") + ": " + pool->name +
-                                " requests no whole number of GPUs; set the count here or in its resources");
+        read.problems.push_back(
+            scales_workloads(c) && !pool->gpus
+                ? missing_gpus(*pool, setting("gpus"))
+                : setting("gpus") + ": " + pool->name +
+                      " requests no whole number of GPUs; set the count here or in its resources");
     } else if (cost.gpus && config.gpus && cost.gpus->count() != config.gpus) {
         read.remarks.push_back(pool->name + " requests " + std::to_string(cost.gpus->count()) +
                                " GPUs, but " + setting("gpus") + " overrides it with " +

@@ -24,7 +24,7 @@ private:
 }  // namespace
 
 discovery::TargetOptions target_options(const ScrapeEntry& entry) {
-    return {entry.port, entry.role, entry.path.value_or("/metrics"), entry.pods_per_replica.value_or(1)};
+    return {entry.port, entry.role, entry.path, entry.pods_per_replica};
 }
 
 Result<std::shared_ptr<void>> watch_service(boost::asio::io_context& io, const AppConfig& config,

@@ -155,7 +155,9 @@ DeploymentRead read_deployment(const LoadedConfig& given, const Environment& env
         std::chrono::duration_cast<steady_clock::duration>(given.config.kubernetes.start_timeout);
     StartReader reader{std::move(*client),
                        address,
-                       {.names = workload_names(given.config), .may_be_missing = may_be_missing},
+                       {.names = workload_names(given.config),
+                        .may_be_missing = may_be_missing,
+                        .accelerators = given.config.kubernetes.gpu_resources},
                        patience,
                        io,
                        options.on_retry};

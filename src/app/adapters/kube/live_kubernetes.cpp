@@ -4,6 +4,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -71,14 +72,16 @@ std::shared_ptr<const connector::ClaimWatch> claim_watch(boost::asio::io_context
                                                          const KubernetesConfig& config,
                                                          const net::KubeAccess& access,
                                                          const std::string& name_space) {
-    thread_local std::map<std::pair<std::optional<std::string>, std::string>,
+    thread_local std::map<std::tuple<std::optional<std::string>, std::string, wire::AcceleratorNames>,
                           std::weak_ptr<connector::ClaimWatch>>
         watches;
-    std::weak_ptr<connector::ClaimWatch>& known = watches[{config.kubeconfig, name_space}];
+    std::weak_ptr<connector::ClaimWatch>& known =
+        watches[{config.kubeconfig, name_space, config.gpu_resources}];
     if (auto running = known.lock()) return running;
     auto client = net::KubeClient::create(io, access, kube_client_options(config));
     if (!client) return nullptr;
-    auto watch = std::make_shared<connector::ClaimWatch>(io, std::move(*client), name_space, random_part);
+    auto watch = std::make_shared<connector::ClaimWatch>(io, std::move(*client), name_space, random_part,
+                                                         config.gpu_resources);
     known = watch;
     return watch;
 }
@@ -159,9 +162,12 @@ private:
     }
 
     connector::WorkloadOptions workload_options(const AppConfig& config) {
-        return {workload_names(config), config.kubernetes.pod_deletion_cost,
+        return {workload_names(config),
+                config.kubernetes.pod_deletion_cost,
                 [this] { return service_ != nullptr && !service_->planner().config().advisory; },
-                [this](const std::string& warning) { log_(true, warning); }};
+                [this](const std::string& warning) { log_(true, warning); },
+                false,
+                config.kubernetes.gpu_resources};
     }
 
     KubeFleet::Callbacks callbacks(const AppConfig& config) {

@@ -10,6 +10,8 @@
 #include "app/config/config_words.hpp"
 #include "core/fields/pool_fields.hpp"
 #include "core/text.hpp"
+#include "wire/kube/endpoint_slice.hpp"
+#include "wire/replicas/pod_engine.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -31,10 +33,20 @@ const std::vector<FieldInfo>& place_annotations() {
          .help = "`prefill` or `decode` in a disaggregated model. Default: `agg`."},
         {.name = "pool", .help = "Name of the workload's pool, if several workloads serve one role."},
         {.name = "port",
+         .help = "Port of the pods' metrics, or a range such as 8200-8207 with one server for each rank. "
+                 "Default: found from the pods."},
+        {.name = "path", .help = "Path of the pods' metrics. Default: the engines' usual paths are tried."},
+        {.name = "pods_per_replica",
          .type = FieldType::integer,
          .minimum = 1,
-         .maximum = UINT16_MAX,
-         .help = "Port of the pods' metrics, if Dynaplan does not find it."}};
+         .maximum = 1024,
+         .help = "For a LeaderWorkerSet, the size of a group to scrape all its pods, or 1 to scrape only the "
+                 "leader. Default: found from the pods' arguments."},
+        {.name = "gpus",
+         .type = FieldType::integer,
+         .minimum = 1,
+         .maximum = 1024,
+         .help = "GPUs of a replica whose pods request no known accelerator."}};
     return rows;
 }
 
@@ -95,6 +107,17 @@ std::string unit_problem(const FieldInfo& field, const std::string& text, const 
            text_of(longest_ms / 1000.0) + "s with its unit";
 }
 
+// Empty if the text suits the field.
+std::string text_problem(const std::string& field, const std::string& text) {
+    if (field == "path")
+        return wire::is_page_path(text) ? "" : "must be a path on the pod, such as /v1/metrics";
+    if (field != "port")
+        return is_local_name(text) ? "" : "must be a name of at most 63 lowercase letters, digits, - and .";
+    const auto range = wire::port_range(text);
+    if (parse_exact<std::uint16_t>(text).value_or(0) > 0 || (range && !range->empty())) return {};
+    return "must be a number from 1 to 65535, or a rising range of at most 64 ports, such as 8200-8207";
+}
+
 Result<Node> parse_annotation(const std::string& name, const std::string& text) {
     static const std::vector<std::string> known = [] {
         std::vector<std::string> names;
@@ -105,6 +128,7 @@ Result<Node> parse_annotation(const std::string& name, const std::string& text) 
     const std::string field = name.substr(name.find('/') + 1);
     if (!name.starts_with(wire::annotation_prefix) || std::ranges::count(known, field) == 0) {
         if (field == "managed") return failure("is a label, not an annotation; remove it");
+        if (field.ends_with("_engine_num_gpu")) return failure("is no annotation; use dynaplan/gpus");
         const std::string near = nearest_name(field, known);
         if (!near.empty()) return failure("unknown annotation; did you mean " + annotation_name(near) + '?');
         return failure(find_row(field).found() || field == "weight"
@@ -115,8 +139,9 @@ Result<Node> parse_annotation(const std::string& name, const std::string& text) 
         return failure("is longer than " + std::to_string(wire::annotation_bytes_max) + " bytes");
     const FieldInfo* info = annotation_field(field);
     if (info == nullptr) return parse_yaml(text);
-    if (info->type == FieldType::text && !is_local_name(text))
-        return failure("must be a name of at most 63 lowercase letters, digits, - and .");
+    if (info->type == FieldType::text) {
+        if (const std::string problem = text_problem(field, text); !problem.empty()) return failure(problem);
+    }
     const auto value = parse_setting(*info, text);
     if (!value) return tl::unexpected{value.error()};
     if (const std::string problem = unit_problem(*info, text, *value); !problem.empty())
@@ -135,6 +160,8 @@ Result<Settings> settings_of(const ManagedWorkload& workload) {
         if (!value) return failure(printable(name) + ": " + value.error().message);
         settings[name.substr(wire::annotation_prefix.size())] = std::move(*value);
     }
+    if (settings.contains("pods_per_replica") && workload.kind != "LeaderWorkerSet")
+        return failure("dynaplan/pods_per_replica: applies only to a LeaderWorkerSet; remove it");
     return settings;
 }
 
@@ -146,15 +173,21 @@ std::string take_text(Settings& settings, const std::string& name, const std::st
 // Joins the workloads of a model into the settings of one entry.
 class EntryBuilder {
 public:
-    Result<void> add(const std::string& workload, std::int64_t default_port, Settings own) {
+    Result<void> add(const std::string& workload, Settings own) {
         own.erase("model");
         const std::string role = take_text(own, "role", "agg");
         const std::string pool = take_text(own, "pool", "");
-        const std::string port = take_text(own, "port", std::to_string(default_port));
         const std::string planner_role = role == "prefill" ? "prefill" : "decode";
         roles_.insert(role);
         Settings target{{"workload", scalar_node(workload)}};
-        if (port != "0") target["port"] = scalar_node(port);
+        for (const char* name : {"port", "path", "pods_per_replica"}) target.insert(own.extract(name));
+        // Unlike a pool's `gpus`, this setting cannot hide what the pods request from the budget.
+        if (auto gpus = own.extract("gpus")) {
+            const auto [first, is_new] = settings_.emplace(planner_role + "_engine_num_gpu", gpus.mapped());
+            if (!is_new && !same_node(first->second, gpus.mapped()))
+                return failure(
+                    "dynaplan/gpus: differs from another workload of the role; set it on only one");
+        }
         if (pool.empty()) {
             settings_["kubernetes." + planner_role + "_workload"] = scalar_node(workload);
             targets_.push_back(map_node(target));
@@ -225,7 +258,8 @@ std::string restrict_model(const LabelledModel& model, const std::set<std::strin
         settings["measure_only"] = scalar_node(true);
         return has_engine ? "To choose targets, see dynaplan status, and set " + missing + '.'
                           : "No pod has answered with the metrics of an inference engine; start a replica, "
-                            "or set dynaplan/port.";
+                            "enable its metrics, or set dynaplan/port and dynaplan/path. dynaplan status "
+                            "shows what was tried.";
     }
     for (const ManagedWorkload& workload : model.workloads) {
         if (workload.autoscaler.empty()) continue;
@@ -272,8 +306,7 @@ Result<ModelEntry> entry_of_model(const LabelledModel& model, const std::set<std
         // The group keeps a custom resource of the same kind from being taken for it.
         const std::string group = workload.kind == "LeaderWorkerSet" ? ".leaderworkerset.x-k8s.io" : "";
         const auto added = settings_of(workload).and_then([&](const Settings& own) {
-            return builder.add(ascii_lower(workload.kind) + group + '/' + workload.name,
-                               workload.default_port, own);
+            return builder.add(ascii_lower(workload.kind) + group + '/' + workload.name, own);
         });
         if (!added)
             return failure((model.workloads.size() > 1 ? printable(workload.display_name()) + ": " : "") +
@@ -292,7 +325,7 @@ Result<ModelEntry> entry_of_model(const LabelledModel& model, const std::set<std
 
 DeploymentEntry defaults_entry() {
     EntryBuilder builder;
-    (void)builder.add("deployment/any", 0, {});
+    (void)builder.add("deployment/any", {});
     return {.name = "defaults", .own = {"discovered models", map_node(builder.finish().value())}};
 }
 

@@ -21,8 +21,9 @@ net::KubeWatchOptions claim_watch_options(const std::string& name_space) {
 }  // namespace
 
 ClaimWatch::ClaimWatch(boost::asio::io_context& io, net::KubeClient client, const std::string& name_space,
-                       std::function<double()> random)
+                       std::function<double()> random, wire::AcceleratorNames accelerators)
     : client_{std::move(client)},
+      accelerators_{std::move(accelerators)},
       watch_{io, client_, claim_watch_options(name_space), std::move(random), callbacks()} {
     watch_.start();
 }
@@ -30,7 +31,7 @@ ClaimWatch::ClaimWatch(boost::asio::io_context& io, net::KubeClient client, cons
 net::KubeWatch::Callbacks ClaimWatch::callbacks() {
     net::KubeWatch::Callbacks callbacks;
     callbacks.on_put = [this](const net::KubeObject& claim) {
-        claims_[claim.name] = wire::parse_resource_claim(claim.json);
+        claims_[claim.name] = wire::parse_resource_claim(claim.json, accelerators_);
     };
     callbacks.on_listing = [this, put = callbacks.on_put](const std::vector<net::KubeObject>& listing) {
         claims_.clear();

@@ -15,7 +15,7 @@ namespace dynaplan::connector {
 class ClaimWatch {
 public:
     ClaimWatch(boost::asio::io_context&, net::KubeClient, const std::string& name_space,
-               std::function<double()> random);
+               std::function<double()> random, wire::AcceleratorNames);
 
     [[nodiscard]] const wire::ResourceClaims& claims() const { return claims_; }
     // Why the claims cannot be read. The last ones then stay. Empty while all is well.
@@ -25,6 +25,7 @@ private:
     net::KubeWatch::Callbacks callbacks();
 
     net::KubeClient client_;
+    wire::AcceleratorNames accelerators_;
     wire::ResourceClaims claims_;
     std::string problem_;
     net::KubeWatch watch_;

@@ -32,7 +32,8 @@ KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeF
       pods_timer_{io},
       watch_{io,
              client,
-             {options_.graph.name_space, options_.poll_every, options_.pods.random},
+             {options_.graph.name_space, options_.poll_every, options_.pods.random,
+              options_.workloads.accelerators},
              {[this] {
                   if (!std::exchange(workload_changed_, true)) look_after(gather_changes);
               },

@@ -95,7 +95,7 @@ void KubeWorkloads::read_workload(const ProgressPtr& progress) {
 void KubeWorkloads::add_pool(const ProgressPtr& progress, const std::string& object,
                              const std::string& scale) {
     Target& target = next_target(progress);
-    auto workload = wire::parse_workload(target.address, object, scale);
+    auto workload = wire::parse_workload(target.address, object, scale, options_.accelerators);
     if (!workload) return fail(progress, {0, workload.error().message});
     wire::WorkerGraph& graph = progress->graph;
     const auto same = std::ranges::find(graph.pools, workload->pool.name, &wire::GraphPool::name);

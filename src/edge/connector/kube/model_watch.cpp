@@ -13,8 +13,9 @@ namespace {
 constexpr std::chrono::seconds watch_renewal{120};
 constexpr Seconds pods_stale_max{30.0};  // until the workload's status is believed instead
 
-void take_pod(std::map<std::string, wire::Pod>& pods, const net::KubeObject& object) {
-    if (auto pod = wire::parse_pod(object.json)) {
+void take_pod(std::map<std::string, wire::Pod>& pods, const net::KubeObject& object,
+              const wire::AcceleratorNames& accelerators) {
+    if (auto pod = wire::parse_pod(object.json, accelerators)) {
         pods.insert_or_assign(object.name, std::move(*pod));
     } else {
         pods.erase(object.name);
@@ -78,13 +79,13 @@ net::KubeWatch::Callbacks ModelWatch::pod_callbacks(Selection& selection) {
     net::KubeWatch::Callbacks callbacks;
     callbacks.on_listing = [this, &selection](const std::vector<net::KubeObject>& objects) {
         selection.pods.clear();
-        for (const net::KubeObject& object : objects) take_pod(selection.pods, object);
+        for (const net::KubeObject& object : objects) take_pod(selection.pods, object, options_.accelerators);
         selection.answered = selection.listed = true;
         selection.stale_since.reset();
         callbacks_.on_pods();
     };
     callbacks.on_put = [this, &selection](const net::KubeObject& object) {
-        take_pod(selection.pods, object);
+        take_pod(selection.pods, object, options_.accelerators);
         callbacks_.on_pods();
     };
     callbacks.on_delete = [this, &selection](const std::string& name) {

@@ -29,6 +29,7 @@ public:
         std::string name_space;
         std::chrono::milliseconds poll_every{};
         std::function<double()> random;
+        wire::AcceleratorNames accelerators{};
     };
     struct Callbacks {
         std::function<void()> on_workload;  // one may have changed

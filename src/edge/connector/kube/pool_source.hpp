@@ -46,6 +46,7 @@ struct WorkloadOptions {
     std::function<bool()> checks_autoscalers = [] { return false; };
     std::function<void(const std::string&)> on_warning = [](const std::string&) {};
     bool may_be_missing = false;  // a workload that is not found is left out, and the read succeeds
+    wire::AcceleratorNames accelerators{};
 
     [[nodiscard]] bool any() const { return !names.empty(); }
 };

@@ -132,7 +132,15 @@ void StateFeed::send() {
 }
 
 std::string conclusion_of(const Service& service, const Surroundings& around, Role role) {
-    if (service.planner().config().measure_only) return "Only measuring, until latency targets are chosen.";
+    if (service.planner().config().measure_only) {
+        // A model that has targets is also only measured until it has an engine.
+        const bool has_engine = std::ranges::any_of(all_roles, [&service](Role any) {
+            return service.planner().engines().workers_heard(any, service.now(),
+                                                             Service::engines_missing_after) > 0;
+        });
+        return has_engine ? "Only measuring, until latency targets are chosen."
+                          : "Only measuring, and waiting for the metrics of an engine.";
+    }
     const auto& report = service.diagnostics();
     return report ? wire::conclusion_of(role, *report, context_of(service, around)) : "";
 }

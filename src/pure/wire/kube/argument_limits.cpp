@@ -18,23 +18,6 @@ namespace {
 
 using ArgumentWords = std::vector<std::string>;
 
-// Splits twice, because a script may pass its command line to `eval` or to another shell.
-ArgumentWords split_arguments(ArgumentWords words) {
-    for (int depth = 0; depth < 2; ++depth) {
-        ArgumentWords parts;
-        for (const std::string& word : words) {
-            const ArgumentWords more = shell_words(word).value_or(ArgumentWords{word});
-            parts.insert(parts.end(), more.begin(), more.end());
-        }
-        words = std::move(parts);
-    }
-    // vLLM takes underscores for dashes.
-    for (std::string& word : words) {
-        if (word.starts_with("--")) std::replace(word.begin(), std::ranges::find(word, '='), '_', '-');
-    }
-    return words;
-}
-
 // As vLLM reads it: 8k is 8,000, and 8K is 8,192.
 std::optional<std::int64_t> argument_count(std::string_view text) {
     constexpr double largest = 1e9;  // as in the configuration
@@ -49,15 +32,6 @@ std::optional<std::int64_t> argument_count(std::string_view text) {
     const double count =
         std::round(parse_exact<double>(text).value_or(0.0) * (scaled ? factors.at(suffix) : 1.0));
     return count >= 1.0 && count <= largest ? std::optional{static_cast<std::int64_t>(count)} : std::nullopt;
-}
-
-std::set<std::string> values_of_flag(const ArgumentWords& words, const std::string& flag) {
-    std::set<std::string> values;
-    for (std::size_t i = 0; i < words.size(); ++i) {
-        if (words[i] == flag && i + 1 < words.size()) values.insert(words[i + 1]);
-        if (words[i].starts_with(flag + "=")) values.insert(words[i].substr(flag.size() + 1));
-    }
-    return values;
 }
 
 // Has no origin if none of the flags is given.
@@ -102,8 +76,34 @@ std::string hidden_arguments(const ArgumentWords& words) {
 
 }  // namespace
 
+// Splits twice, because a script may pass its command line to `eval` or to another shell.
+ArgumentWords argument_words(ArgumentWords words) {
+    for (int depth = 0; depth < 2; ++depth) {
+        ArgumentWords parts;
+        for (const std::string& word : words) {
+            const ArgumentWords more = shell_words(word).value_or(ArgumentWords{word});
+            parts.insert(parts.end(), more.begin(), more.end());
+        }
+        words = std::move(parts);
+    }
+    // vLLM takes underscores for dashes.
+    for (std::string& word : words) {
+        if (word.starts_with("--")) std::replace(word.begin(), std::ranges::find(word, '='), '_', '-');
+    }
+    return words;
+}
+
+std::set<std::string> values_of_flag(const ArgumentWords& words, const std::string& flag) {
+    std::set<std::string> values;
+    for (std::size_t i = 0; i < words.size(); ++i) {
+        if (words[i] == flag && i + 1 < words.size()) values.insert(words[i + 1]);
+        if (words[i].starts_with(flag + "=")) values.insert(words[i].substr(flag.size() + 1));
+    }
+    return values;
+}
+
 ArgumentLimits limits_of_arguments(const std::vector<std::string>& items) {
-    const ArgumentWords words = split_arguments(items);
+    const ArgumentWords words = argument_words(items);
     ArgumentLimits limits;
     const auto read = [&](const char* vllm_flag, const char* sglang_flag) {
         ArgumentLimit limit = limit_of_flags(words, {vllm_flag});
@@ -115,12 +115,6 @@ ArgumentLimits limits_of_arguments(const std::vector<std::string>& items) {
     limits.max_num_seqs = read("--max-num-seqs", "--max-running-requests");
     limits.max_num_batched_tokens = read("--max-num-batched-tokens", "--chunked-prefill-size");
     return limits;
-}
-
-std::optional<std::string> port_of_arguments(const std::vector<std::string>& items) {
-    const std::set<std::string> values = values_of_flag(split_arguments(items), "--port");
-    const auto port = values.size() == 1 ? argument_count(*values.begin()) : std::nullopt;
-    return port ? std::optional{std::to_string(*port)} : std::nullopt;
 }
 
 }  // namespace dynaplan::wire

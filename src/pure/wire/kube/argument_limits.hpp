@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,7 +25,9 @@ struct ArgumentLimits {
 
 // `items` are the container's command and args. An item can be a shell's command line or script.
 ArgumentLimits limits_of_arguments(const std::vector<std::string>& items);
-// The number after --port, if the items have exactly one.
-std::optional<std::string> port_of_arguments(const std::vector<std::string>& items);
+// The words of such items, with dashes for the underscores in flags.
+std::vector<std::string> argument_words(std::vector<std::string> words);
+// Of each `flag value` and `flag=value`.
+std::set<std::string> values_of_flag(const std::vector<std::string>& words, const std::string& flag);
 
 }  // namespace dynaplan::wire

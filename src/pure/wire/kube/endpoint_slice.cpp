@@ -68,7 +68,6 @@ EndpointSlice parse_endpoint_slice(std::string_view text) {
 }
 
 Result<std::vector<std::int64_t>> port_range(std::string_view port) {
-    constexpr std::int64_t max_ports = 64;  // far more than the GPUs of a pod
     const std::size_t dash = port.find('-');
     std::vector<std::int64_t> numbers;
     // The name of a port has a letter.
@@ -76,7 +75,7 @@ Result<std::vector<std::int64_t>> port_range(std::string_view port) {
         return numbers;
     const std::int64_t first = parse_exact<std::int64_t>(port.substr(0, dash)).value_or(0);
     const std::int64_t last = parse_exact<std::int64_t>(port.substr(dash + 1)).value_or(0);
-    if (!is_port_number(first) || !is_port_number(last) || last < first || last - first >= max_ports)
+    if (!is_port_number(first) || !is_port_number(last) || last < first || last - first >= max_ports_in_range)
         return failure("port must be a rising range of at most 64 ports, such as 8000-8007");
     for (std::int64_t number = first; number <= last; ++number) numbers.push_back(number);
     return numbers;

@@ -34,6 +34,8 @@ struct EndpointSlice {
 // Skips the ports and endpoints that cannot be used.
 EndpointSlice parse_endpoint_slice(std::string_view text);
 
+inline constexpr std::int64_t max_ports_in_range = 64;  // far more than the GPUs of a pod
+
 // The numbers of a range such as 8000-8007. Empty for any other name or number of a port.
 Result<std::vector<std::int64_t>> port_range(std::string_view port);
 

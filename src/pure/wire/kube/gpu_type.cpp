@@ -4,6 +4,7 @@
 #include <array>
 #include <vector>
 
+#include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
 
 namespace dynaplan::wire {
@@ -11,9 +12,17 @@ namespace dynaplan::wire {
 namespace {
 
 // How the keys of node labels end. The first that a pod uses counts.
-constexpr std::array<std::string_view, 8> gpu_type_labels{
-    "gpu.product",          "gpu.product-name", "instance-gpu-name", "gpu.nvidia.com/model",
-    "gpu.nvidia.com/class", "gpu-type",         "accelerator",       "instance-type"};
+constexpr auto gpu_type_labels = std::to_array<std::string_view>(
+    {"gpu.product", "gpu.product-name", "instance-gpu-name", "sku-gpu-name", "gpu.nvidia.com/model",
+     "gpu.nvidia.com/class", "gpu-type", "accelerator", "instance-type"});
+
+// Some clouds put the vendor in a label in which others put the type.
+std::string type_in_label(const nlohmann::json& value) {
+    constexpr auto vendors = std::to_array<std::string_view>({"nvidia", "amd", "intel"});
+    std::string text = text_at(value, {}).value_or("");
+    if (std::ranges::count(vendors, ascii_lower(text)) > 0) text.clear();
+    return text;
+}
 
 // One alternative without a type allows every type.
 std::string any_of_types(const std::vector<std::string>& types) {
@@ -30,8 +39,7 @@ std::string type_of_term(const nlohmann::json& term, std::string_view label) {
         if (text_at(match, {"operator"}) != "In" || !text_at(match, {"key"}).value_or("").ends_with(label))
             continue;
         std::vector<std::string> types;
-        for (const nlohmann::json& value : items_at(match, {"values"}))
-            types.push_back(text_at(value, {}).value_or(""));
+        for (const nlohmann::json& value : items_at(match, {"values"})) types.push_back(type_in_label(value));
         return any_of_types(types);
     }
     return "";
@@ -43,7 +51,8 @@ std::string type_of_nodes(const nlohmann::json& selector, const nlohmann::json& 
         affinity, {"nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"});
     for (const std::string_view label : gpu_type_labels) {
         for (const std::string& key : keys) {
-            if (key.ends_with(label)) return text_at(selector, {key}).value_or("");
+            if (!key.ends_with(label)) continue;
+            if (std::string type = type_in_label(value_at(selector, {key})); !type.empty()) return type;
         }
         std::vector<std::string> types;
         for (const nlohmann::json& term : terms) types.push_back(type_of_term(term, label));

@@ -3,17 +3,11 @@
 
 #include <cstdint>
 #include <optional>
-#include <string_view>
 
 #include "core/units.hpp"
 #include "wire/kube/graph_pools.hpp"
 
 namespace dynaplan::wire {
-
-// Whether a container's resource of this name counts as GPUs.
-inline bool is_gpu_resource(std::string_view name) {
-    return name.ends_with("/gpu") || name.starts_with("nvidia.com/mig-");
-}
 
 // The GPUs that the spec requests for all pods of one replica. Empty if they are missing or invalid.
 std::optional<Gpus> declared_gpus(const GraphPool&);

@@ -6,7 +6,6 @@
 #include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
 #include "wire/kube/gpu_type.hpp"
-#include "wire/kube/graph_cost.hpp"
 #include "wire/kube/kube_api.hpp"
 #include "wire/kube/pause_annotations.hpp"
 
@@ -22,13 +21,13 @@ std::string api_group(const std::string& group_version) {
 }
 
 // The sum over all containers. An invalid quantity is returned as written, for the error message.
-std::optional<std::string> template_gpus(const json& pod) {
+std::optional<std::string> template_gpus(const json& pod, const AcceleratorNames& accelerators) {
     std::optional<std::int64_t> total;
     for (const json& container : value_at(pod, {"spec", "containers"})) {
         std::map<std::string, std::string> quantities;
         for (const char* bound : {"requests", "limits"}) {
             for (const auto& [name, value] : value_at(container, {"resources", bound}).items()) {
-                if (value.is_primitive() && is_gpu_resource(name))
+                if (value.is_primitive() && is_gpu_resource(name, accelerators))
                     quantities[name] = value.is_string() ? value.get<std::string>() : value.dump();
             }
         }
@@ -58,20 +57,20 @@ ArgumentLimits template_limits(const json& pod) {
     return first.value_or(ArgumentLimits{});
 }
 
-void read_workload_templates(const json& object, GraphPool& pool) {
+void read_workload_templates(const json& object, const AcceleratorNames& accelerators, GraphPool& pool) {
     const json* pod = at_path(object, {"spec", "template"});
     if (const json* group = at_path(object, {"spec", "leaderWorkerTemplate"})) {
         pool.nodes = std::max<std::int64_t>(1, count_at(*group, {"size"}).value_or(1));
         pool.leader_first = text_at(object, {"spec", "startupPolicy"}) == "LeaderReady";
         pod = at_path(*group, {"workerTemplate"});
         if (const json* leader = at_path(*group, {"leaderTemplate"}); leader != nullptr && pod != nullptr) {
-            pool.follower_gpus = template_gpus(*pod).value_or("0");
+            pool.follower_gpus = template_gpus(*pod, accelerators).value_or("0");
             pool.gpu_type = selected_gpu_type(value_at(*pod, {"spec"}));
             pod = leader;
         }
     }
     if (pod == nullptr) return;
-    pool.gpus = template_gpus(*pod);
+    pool.gpus = template_gpus(*pod, accelerators);
     if (pool.gpu_type.empty()) pool.gpu_type = selected_gpu_type(value_at(*pod, {"spec"}));
     pool.claims_devices = !items_at(*pod, {"spec", "resourceClaims"}).empty();
     pool.limits = template_limits(*pod);
@@ -166,7 +165,7 @@ std::string WorkloadAddress::path() const {
 std::string WorkloadAddress::display_name() const { return ascii_lower(resource.kind) + '/' + name; }
 
 Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view object,
-                                std::string_view scale) {
+                                std::string_view scale, const AcceleratorNames& accelerators) {
     const json whole = json_of(object);
     const json counts = json_of(scale);
     if (!text_at(whole, {"metadata", "name"}) || text_at(counts, {"kind"}) != "Scale")
@@ -177,7 +176,7 @@ Result<Workload> parse_workload(const WorkloadAddress& address, std::string_view
     pool.component_kind = address.resource.kind;
     pool.scale = ScaleSubresource{address.path() + "/scale", address.resource.plural + "/scale"};
     pool.replicas = count_at(counts, {"spec", "replicas"}).value_or(0);  // 0 is omitted
-    read_workload_templates(whole, pool);
+    read_workload_templates(whole, accelerators, pool);
     read_workload_status(address.resource, value_at(whole, {"status"}), pool);
     pool.creation_failure = creation_failure_of(value_at(whole, {"status"}), pool);
     pool.pause = read_pause_marks(object);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/result.hpp"
+#include "wire/kube/accelerators.hpp"
 #include "wire/kube/graph_pools.hpp"
 
 namespace dynaplan::wire {
@@ -42,7 +43,8 @@ struct Workload {
 };
 
 // The desired count comes from the Scale object, because a custom resource can keep it at any path.
-Result<Workload> parse_workload(const WorkloadAddress&, std::string_view object, std::string_view scale);
+Result<Workload> parse_workload(const WorkloadAddress&, std::string_view object, std::string_view scale,
+                                const AcceleratorNames& = {});
 
 // The names of the HorizontalPodAutoscalers in a list that target the workload.
 std::vector<std::string> autoscalers_of(const WorkloadAddress&, std::string_view autoscaler_list);

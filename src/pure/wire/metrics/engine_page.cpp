@@ -303,6 +303,11 @@ std::optional<double> EnginePage::total(Quantity q) const {
     return sum;
 }
 
+bool has_engine_series(std::string_view text) {
+    const auto samples = engine_samples(text);
+    return samples && engine_of(*samples);
+}
+
 Result<EnginePage> parse_engine_page(std::string_view text) {
     const std::string_view start = text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
     if (start.starts_with('<'))

@@ -43,5 +43,7 @@ struct EnginePage {
 
 // Fails if the page is not from exactly one known engine, or lacks a series that the engine always has.
 Result<EnginePage> parse_engine_page(std::string_view);
+// Whether the page is from a known engine, even if it lacks a series.
+bool has_engine_series(std::string_view);
 
 }  // namespace dynaplan::wire

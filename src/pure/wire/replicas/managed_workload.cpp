@@ -8,7 +8,6 @@
 #include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
 #include "wire/kube/pause_annotations.hpp"
-#include "wire/replicas/pod_list.hpp"
 
 namespace dynaplan::wire {
 
@@ -76,30 +75,6 @@ std::string controller_of(const nlohmann::json& metadata) {
     return {};
 }
 
-// The port on which the engine listens unless it is told another. 0 if no container names a known engine.
-std::int64_t usual_engine_port(const nlohmann::json& pod) {
-    constexpr std::int64_t sglang_port = 30'000;
-    constexpr std::int64_t vllm_port = 8'000;
-    for (const nlohmann::json& container : items_at(pod, {"spec", "containers"})) {
-        const std::string words =
-            text_at(container, {"image"}).value_or("") + value_at(container, {"command"}).dump();
-        if (words.find("sglang") != std::string::npos) return sglang_port;
-        if (words.find("vllm") != std::string::npos) return vllm_port;
-    }
-    return 0;
-}
-
-std::int64_t default_port_of(const nlohmann::json& spec) {
-    const nlohmann::json* found = at_path(spec, {"leaderWorkerTemplate", "leaderTemplate"});
-    if (found == nullptr) found = at_path(spec, {"leaderWorkerTemplate", "workerTemplate"});
-    const nlohmann::json& pod_template = found != nullptr ? *found : value_at(spec, {"template"});
-    const std::optional<Pod> pod = parse_pod(pod_template.dump());
-    if (!pod || pod->stated_port || pod->ports.contains("metrics") || pod->ports.size() == 1) return 0;
-    const std::int64_t usual = usual_engine_port(pod_template);
-    const auto is_usual = [usual](const auto& port) { return port.second == usual; };
-    return pod->ports.empty() || std::ranges::any_of(pod->ports, is_usual) ? usual : 0;
-}
-
 }  // namespace
 
 std::string ManagedWorkload::display_name() const { return ascii_lower(kind) + '/' + name; }
@@ -109,8 +84,9 @@ std::optional<ManagedWorkload> parse_managed_workload(std::string_view kind, std
     const nlohmann::json& metadata = value_at(object, {"metadata"});
     const auto member = [&metadata](std::string_view name) { return text_at(metadata, {name}).value_or(""); };
     const std::string label = text_at(metadata, {"labels", managed_label}).value_or("false");
+    // The StatefulSets and Deployments of a LeaderWorkerSet inherit its labels.
     const bool in_group =
-        kind == "StatefulSet" && text_at(metadata, {"labels", "leaderworkerset.sigs.k8s.io/name"});
+        kind != "LeaderWorkerSet" && text_at(metadata, {"labels", "leaderworkerset.sigs.k8s.io/name"});
     if (label == "false" || in_group) return std::nullopt;
     ManagedWorkload workload{.kind = std::string{kind},
                              .name_space = member("namespace"),
@@ -121,8 +97,7 @@ std::optional<ManagedWorkload> parse_managed_workload(std::string_view kind, std
                              .annotations = setting_annotations(metadata),
                              .misplaced = misplaced_settings(object),
                              .owner = controller_of(metadata),
-                             .template_digest = read_pause_marks(text).version.digest,
-                             .default_port = default_port_of(value_at(object, {"spec"}))};
+                             .template_digest = read_pause_marks(text).version.digest};
     if (kind == "Deployment") workload.template_edited = last_template_edit(metadata);
     return workload;
 }

@@ -30,7 +30,6 @@ struct ManagedWorkload {
     std::string owner{};  // the controller that manages the object, as in "LLMInferenceService chat"
     std::string template_digest{};
     std::string template_edited{};  // when a tool last changed the template, not counting rollbacks
-    std::int64_t default_port = 0;  // of its engine, if the template names no metrics port; otherwise 0
 
     // The object itself does not show these.
     std::string autoscaler{};         // as in "ScaledObject chat"

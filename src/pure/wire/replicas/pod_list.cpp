@@ -6,9 +6,7 @@
 
 #include "core/text.hpp"
 #include "wire/base/dom_parser.hpp"
-#include "wire/kube/argument_limits.hpp"
 #include "wire/kube/gpu_type.hpp"
-#include "wire/kube/graph_cost.hpp"
 
 namespace dynaplan::wire {
 
@@ -61,6 +59,17 @@ std::optional<Obstacle> container_obstacle(const PodValue& container) {
     return Obstacle{"CrashLoopBackOff", "it has restarted " + std::to_string(restarts) + " times"};
 }
 
+// The kubelet backs off only from the second crash on.
+std::optional<Obstacle> container_failure(const PodValue& container) {
+    if (auto obstacle = container_obstacle(container)) return obstacle;
+    const bool ended = container["state"]["terminated"].is_object();
+    const PodValue end = container[ended ? "state" : "lastState"]["terminated"];
+    const auto exit_code = pod_field<std::int64_t>(end["exitCode"]);
+    if (exit_code == 0 || pod_field<bool>(container["ready"]) || pod_field<bool>(container["started"]))
+        return std::nullopt;
+    return Obstacle{pod_text(end["reason"]), "a container has exited with code " + std::to_string(exit_code)};
+}
+
 void read_pod_status(const PodValue& status, Pod& pod) {
     for (const PodValue& condition : pod_items(status["conditions"])) {
         const std::string type = pod_text(condition["type"]);
@@ -76,6 +85,7 @@ void read_pod_status(const PodValue& status, Pod& pod) {
     for (const char* list : {"initContainerStatuses", "containerStatuses"}) {
         for (const PodValue& container : pod_items(status[list])) {
             if (!pod.obstacle) pod.obstacle = container_obstacle(container);
+            if (!pod.failure && !pod.terminating) pod.failure = container_failure(container);
         }
     }
     if (pod.terminating) pod.obstacle.reset();
@@ -113,7 +123,7 @@ void read_pod_owners(const PodValue& metadata, Pod& pod) {
         pod.owners.push_back("LeaderWorkerSet/" + *set);
 }
 
-Gpus container_gpus(const PodValue& container) {
+Gpus container_gpus(const PodValue& container, const AcceleratorNames& accelerators) {
     std::map<std::string_view, std::int64_t> counts;
     for (const char* bound : {"requests", "limits"}) {
         simdjson::dom::object resources;
@@ -121,7 +131,8 @@ Gpus container_gpus(const PodValue& container) {
         for (const auto [name, value] : resources) {
             const std::string text =
                 value.is_string() ? std::string{value.get_string().value_unsafe()} : simdjson::minify(value);
-            if (is_gpu_resource(name)) counts[name] = parse_exact<std::uint16_t>(text).value_or(0);
+            if (is_gpu_resource(name, accelerators))
+                counts[name] = parse_exact<std::uint16_t>(text).value_or(0);
         }
     }
     Gpus sum{0};
@@ -130,15 +141,16 @@ Gpus container_gpus(const PodValue& container) {
 }
 
 // As the scheduler counts: an init container runs beside the sidecars before it, and ends before the others.
-Gpus requested_gpus(const PodValue& spec) {
+Gpus requested_gpus(const PodValue& spec, const AcceleratorNames& accelerators) {
     Gpus running{0};
     Gpus starting{0};
     for (const PodValue& container : pod_items(spec["initContainers"])) {
-        starting = std::max(starting, running + container_gpus(container));
-        if (pod_text(container["restartPolicy"]) == "Always") running = running + container_gpus(container);
+        starting = std::max(starting, running + container_gpus(container, accelerators));
+        if (pod_text(container["restartPolicy"]) == "Always")
+            running = running + container_gpus(container, accelerators);
     }
     for (const PodValue& container : pod_items(spec["containers"]))
-        running = running + container_gpus(container);
+        running = running + container_gpus(container, accelerators);
     return std::max(starting, running);
 }
 
@@ -151,36 +163,52 @@ void read_pod_claims(const PodValue& item, Pod& pod) {
     }
 }
 
-void read_container_ports(const PodValue& container, Pod& pod) {
+ContainerSpec container_spec(const PodValue& container) {
+    ContainerSpec spec{.image = pod_text(container["image"]),
+                       .imports_env = !pod_items(container["envFrom"]).empty()};
+    for (const PodValue& item : pod_items(container["command"])) spec.command.push_back(pod_text(item));
+    for (const PodValue& item : pod_items(container["args"])) spec.args.push_back(pod_text(item));
+    for (const PodValue& variable : pod_items(container["env"]))
+        spec.env[pod_text(variable["name"])] = optional_pod_text(variable["value"]);
     for (const PodValue& port : pod_items(container["ports"])) {
         const auto number = pod_field<std::int64_t>(port["containerPort"]);
         if (number > 0 && number <= UINT16_MAX &&
             optional_pod_text(port["protocol"]).value_or("TCP") == "TCP")
-            pod.ports.emplace(optional_pod_text(port["name"]).value_or(std::to_string(number)), number);
+            spec.ports.emplace(optional_pod_text(port["name"]).value_or(std::to_string(number)), number);
     }
-    std::vector<std::string> items;
-    for (const char* list : {"command", "args"}) {
-        for (const PodValue& item : pod_items(container[list])) items.push_back(pod_text(item));
-    }
-    if (!pod.stated_port) pod.stated_port = port_of_arguments(items);
+    return spec;
 }
 
-// The engine runs in a container that has GPUs. The ports of the others count only if those show none.
-void read_pod_ports(const PodValue& item, Pod& pod) {
-    pod.stated_port = optional_pod_text(item["metadata"]["annotations"]["prometheus.io/port"]);
+// A container that states its port is more likely the engine than one that only has an engine's name.
+int engine_evidence(const PodEngine& engine) {
+    if (engine.port_stated) return 2;
+    return engine == PodEngine{} ? 0 : 1;
+}
+
+// The engine runs in a container that has GPUs. The others count only if those show no port.
+void read_pod_engine(const PodValue& item, const AcceleratorNames& accelerators, Pod& pod) {
+    pod.annotated_port = pod_text(item["metadata"]["annotations"]["prometheus.io/port"]);
+    pod.annotated_path = pod_text(item["metadata"]["annotations"]["prometheus.io/path"]);
+    if (!is_page_path(pod.annotated_path)) pod.annotated_path.clear();
     for (const bool with_gpus : {true, false}) {
+        const bool engine_found = pod.engine != PodEngine{};
         for (const PodValue& container : pod_items(item["spec"]["containers"])) {
-            const bool has_gpus =
-                container_gpus(container) > Gpus{0} || !pod_items(container["resources"]["claims"]).empty();
-            if (has_gpus == with_gpus) read_container_ports(container, pod);
+            const bool has_gpus = container_gpus(container, accelerators) > Gpus{0} ||
+                                  !pod_items(container["resources"]["claims"]).empty();
+            if (has_gpus != with_gpus) continue;
+            const ContainerSpec spec = container_spec(container);
+            pod.ports.insert(spec.ports.begin(), spec.ports.end());
+            PodEngine engine = read_engine(spec);
+            if (!engine_found && engine_evidence(engine) > engine_evidence(pod.engine))
+                pod.engine = std::move(engine);
         }
-        if (!pod.ports.empty() || pod.stated_port) return;
+        if (!pod.ports.empty() || pod.engine.port_stated) return;
     }
 }
 
 }  // namespace
 
-std::optional<Pod> parse_pod(std::string_view text) {
+std::optional<Pod> parse_pod(std::string_view text, const AcceleratorNames& accelerators) {
     DomParser parser;
     const PodValue item = parser.parse(text);
     const std::string phase = pod_text(item["status"]["phase"]);
@@ -197,14 +225,14 @@ std::optional<Pod> parse_pod(std::string_view text) {
         parse_exact<std::uint32_t>(pod_text(annotations["leaderworkerset.sigs.k8s.io/size"])).value_or(0);
     pod.deletion_cost = optional_pod_text(annotations[deletion_cost_key]);
     pod.own_deletion_cost = optional_pod_text(annotations[own_deletion_cost_key]);
-    pod.gpus = requested_gpus(item["spec"]);
+    pod.gpus = requested_gpus(item["spec"], accelerators);
     pod.gpu_type =
         selected_gpu_type(pod_json(item["spec"]["nodeSelector"]), pod_json(item["spec"]["affinity"]));
     read_pod_owners(item["metadata"], pod);
     read_pod_labels(item["metadata"]["labels"], pod);
     read_pod_status(item["status"], pod);
     read_pod_claims(item, pod);
-    read_pod_ports(item, pod);
+    read_pod_engine(item, accelerators, pod);
     return pod;
 }
 

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "core/units.hpp"
+#include "wire/kube/accelerators.hpp"
+#include "wire/replicas/pod_engine.hpp"
 
 namespace dynaplan::wire {
 
@@ -36,6 +38,7 @@ struct Pod {
     bool ready = false;
     bool terminating = false;
     std::optional<Obstacle> obstacle;    // why it does not start
+    std::optional<Obstacle> failure;     // of a container, from its first crash on
     std::optional<Obstacle> disruption;  // its condition DisruptionTarget
 
     Gpus gpus{};                      // that it requests
@@ -45,7 +48,9 @@ struct Pod {
 
     std::string address;
     std::map<std::string, std::int64_t> ports;  // TCP only, by name, or by number if they have none
-    std::optional<std::string> stated_port;     // by the annotation prometheus.io/port, or the flag --port
+    std::string annotated_port;                 // by prometheus.io/port
+    std::string annotated_path;                 // by prometheus.io/path, if that is a valid path
+    PodEngine engine;
 
     std::optional<std::string> deletion_cost;
     std::optional<std::string> own_deletion_cost;
@@ -54,6 +59,6 @@ struct Pod {
 };
 
 // Empty if the text is no object, or the pod has ended.
-std::optional<Pod> parse_pod(std::string_view text);
+std::optional<Pod> parse_pod(std::string_view text, const AcceleratorNames& = {});
 
 }  // namespace dynaplan::wire

@@ -60,6 +60,15 @@ void PodTable::add_claims(const ResourceClaims& claims) {
             }
         }
     }
+    const auto is_allocated = [&claims](const std::string& name) {
+        const auto claim = claims.find(name);
+        return claim != claims.end() && claim->second.allocated;
+    };
+    const auto found = std::ranges::find_if(pods_, [&](const Pod& pod) {
+        return pod.gpus == Gpus{0} && !pod.gpus_shared && !pod.claims.empty() &&
+               std::ranges::all_of(pod.claims, is_allocated);
+    });
+    if (found != pods_.end()) without_gpus_ = found->name;
 }
 
 void PodTable::join_replicas(const GraphPool& pool, bool fixed_size) {

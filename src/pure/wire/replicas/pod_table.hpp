@@ -41,6 +41,8 @@ public:
     [[nodiscard]] const std::vector<std::string>& foreign() const { return foreign_; }
     // A claim of an own pod that has no devices yet.
     [[nodiscard]] const std::optional<std::string>& unallocated_claim() const { return unallocated_; }
+    // An own pod whose claims are allocated, and that has no GPU even so.
+    [[nodiscard]] const std::optional<std::string>& pod_without_gpus() const { return without_gpus_; }
 
     // False for a kind of workload whose replicas may have several pods that no label joins.
     [[nodiscard]] bool knows_replicas() const { return knows_replicas_; }
@@ -77,6 +79,7 @@ private:
     std::vector<Pod> pods_;
     std::vector<std::string> foreign_;
     std::optional<std::string> unallocated_;
+    std::optional<std::string> without_gpus_;
     std::vector<Replica> replicas_;  // those that are most likely to stay come first
     bool knows_replicas_ = false;
 };

@@ -153,6 +153,25 @@ void PoolInventory::add_obstacles(const GraphPool& pool, const Sources& sources,
         read.obstacle += (read.obstacle.empty() ? "" : "; ") + shown(cause);
 }
 
+void PoolInventory::warn_of_pods(const GraphPool& pool, const PodTable& table) {
+    // After the grace time, the pod is named as an obstacle.
+    const auto failing =
+        std::ranges::find_if(table.pods(), [](const Pod& pod) { return pod.failure.has_value(); });
+    if (failing != table.pods().end() && !pending_.obstacle()) {
+        warnings_.push_back({"PodFails", "pod " + failing->name + " of " + pool.name + " fails (" +
+                                             shown(failing->failure.value_or(Obstacle{})) +
+                                             "); see kubectl describe pod and kubectl logs --previous"});
+    }
+    const auto& pod = table.pod_without_gpus();
+    if (pod && !cost_.gpus && !options_.stated_gpus && !options_.costs.configured) {
+        warnings_.push_back(
+            {"ClaimsWithoutGpus",
+             "the claims of pod " + *pod + " give it no known accelerator, so a replica of " + pool.name +
+                 " counts as 1 GPU; set the annotation dynaplan/gpus, or add the device class to "
+                 "kubernetes.gpu_resources in the planner's configuration"});
+    }
+}
+
 void PoolInventory::add_warnings(const GraphPool& pool, TimePoint now) {
     const std::optional<std::string> claim = table_ ? table_->unallocated_claim() : std::nullopt;
     unallocated_since_ = claim ? std::optional{unallocated_since_.value_or(now)} : std::nullopt;
@@ -164,6 +183,7 @@ void PoolInventory::add_warnings(const GraphPool& pool, TimePoint now) {
                                                  " is not allocated, so it counts with the GPUs that it asks "
                                                  "for; see the Events of its pod, and check the DRA driver"});
     }
+    if (table_) warn_of_pods(pool, *table_);
     if (table_ && !table_->foreign().empty()) {
         warnings_.push_back(
             {"ForeignPods", "the selector of " + pool.name + " also matches " +

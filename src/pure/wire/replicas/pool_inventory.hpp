@@ -66,6 +66,7 @@ private:
     void add_gpus(const GraphPool&, InventoryRead&) const;
     void add_obstacles(const GraphPool&, const Sources&, InventoryRead&);
     void add_warnings(const GraphPool&, TimePoint now);
+    void warn_of_pods(const GraphPool&, const PodTable&);
 
     Options options_;
     CostTracker tracker_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 
 #include "wire/base/json_at_path.hpp"
 #include "wire/kube/gpu_type.hpp"
@@ -10,43 +11,60 @@ namespace dynaplan::wire {
 
 namespace {
 
-// Claims also give network cards and NVLink domains. Drivers and device classes for GPUs have names such as
-// gpu.nvidia.com, gpu.amd.com and mig.nvidia.com. A monitor with admin access takes no GPU away.
-bool takes_gpus(const nlohmann::json& device, std::string_view name_field) {
-    const std::string name = text_at(device, {name_field}).value_or("");
-    return (name.find("gpu") != std::string::npos || name.starts_with("mig.")) &&
+// A monitor with admin access takes no GPU away.
+bool takes_gpus(const nlohmann::json& device, std::string_view name_field, const AcceleratorNames& more) {
+    return is_gpu_device(text_at(device, {name_field}).value_or(""), more) &&
            value_at(device, {"adminAccess"}) != nlohmann::json(true);
 }
 
-Gpus gpus_of_request(const nlohmann::json& request) {
-    constexpr std::int64_t most = 1024;  // far more than a node has
+const nlohmann::json& first_choice(const nlohmann::json& request) {
     const auto choices = items_at(request, {"firstAvailable"});
-    const nlohmann::json& choice = choices.empty() ? value_at(request, {"exactly"}) : choices.front();
+    return choices.empty() ? value_at(request, {"exactly"}) : choices.front();
+}
+
+Gpus gpus_of_request(const nlohmann::json& request, const AcceleratorNames& more) {
+    constexpr std::int64_t most = 1024;  // far more than a node has
+    const nlohmann::json& choice = first_choice(request);
+    if (!takes_gpus(choice, "deviceClassName", more)) return Gpus{0};
+    return Gpus{std::min(most, count_at(choice, {"count"}).value_or(1))};
+}
+
+// A device names its driver and its request, but not its class.
+Gpus allocated_gpus(const nlohmann::json& object, const AcceleratorNames& more) {
+    std::set<std::string> of_added_class;
+    for (const nlohmann::json& request : items_at(object, {"spec", "devices", "requests"})) {
+        const std::string device_class = text_at(first_choice(request), {"deviceClassName"}).value_or("");
+        if (std::ranges::count(more, device_class) > 0 && gpus_of_request(request, more) > Gpus{0})
+            of_added_class.insert(text_at(request, {"name"}).value_or(""));
+    }
+    const auto is_gpu = [&](const nlohmann::json& device) {
+        const std::string request = text_at(device, {"request"}).value_or("");
+        return takes_gpus(device, "driver", more) ||
+               of_added_class.contains(request.substr(0, request.find('/')));
+    };
     return Gpus{
-        takes_gpus(choice, "deviceClassName") ? std::min(most, count_at(choice, {"count"}).value_or(1)) : 0};
+        std::ranges::count_if(items_at(object, {"status", "allocation", "devices", "results"}), is_gpu)};
 }
 
 // The class of a claim's only request may have any name.
-std::string type_of_claim(const nlohmann::json& object) {
+std::string type_of_claim(const nlohmann::json& object, const AcceleratorNames& more) {
     const auto requests = items_at(object, {"spec", "devices", "requests"});
     for (const nlohmann::json& request : requests) {
-        if (requests.size() == 1 || gpus_of_request(request) > Gpus{0}) return claimed_gpu_type(request);
+        if (requests.size() == 1 || gpus_of_request(request, more) > Gpus{0})
+            return claimed_gpu_type(request);
     }
     return "";
 }
 
 }  // namespace
 
-ResourceClaim parse_resource_claim(std::string_view text) {
+ResourceClaim parse_resource_claim(std::string_view text, const AcceleratorNames& more) {
     const nlohmann::json object = json_of(text);
-    if (const nlohmann::json* allocation = at_path(object, {"status", "allocation"})) {
-        const auto is_gpu = [](const nlohmann::json& result) { return takes_gpus(result, "driver"); };
-        return {Gpus{std::ranges::count_if(items_at(*allocation, {"devices", "results"}), is_gpu)}, true,
-                type_of_claim(object)};
-    }
-    ResourceClaim claim{.gpu_type = type_of_claim(object)};
+    if (at_path(object, {"status", "allocation"}) != nullptr)
+        return {allocated_gpus(object, more), true, type_of_claim(object, more)};
+    ResourceClaim claim{.gpu_type = type_of_claim(object, more)};
     for (const nlohmann::json& request : items_at(object, {"spec", "devices", "requests"}))
-        claim.gpus = claim.gpus + gpus_of_request(request);
+        claim.gpus = claim.gpus + gpus_of_request(request, more);
     return claim;
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/units.hpp"
+#include "wire/kube/accelerators.hpp"
 
 namespace dynaplan::wire {
 
@@ -17,6 +18,6 @@ struct ResourceClaim {
 };
 using ResourceClaims = std::map<std::string, ResourceClaim, std::less<>>;  // by name
 
-ResourceClaim parse_resource_claim(std::string_view text);
+ResourceClaim parse_resource_claim(std::string_view text, const AcceleratorNames& = {});
 
 }  // namespace dynaplan::wire

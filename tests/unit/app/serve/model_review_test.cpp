@@ -242,19 +242,6 @@ TEST_CASE("labels: an outage stops no model and forgets no annotation") {
     }
 }
 
-TEST_CASE("labels: an engine's usual port counts only if the template names no other") {
-    const auto port_of = [](const std::string& container) {
-        const std::string head = R"({"metadata": {"labels": {"dynaplan/managed": "true"}},
-                                     "spec": {"template": {"spec": {"containers": [{)";
-        return wire::parse_managed_workload("Deployment", head + container + "}]}}}}").value().default_port;
-    };
-    CHECK(port_of(R"("image": "vllm/vllm-openai")") == 8000);
-    CHECK(port_of(R"("command": ["python3", "-m", "sglang.launch_server"])") == 30000);
-    CHECK(port_of(R"("image": "vllm", "ports": [{"containerPort": 5557}, {"containerPort": 8000}])") == 8000);
-    CHECK(port_of(R"("image": "vllm", "args": ["--port", "9000"])") == 0);
-    CHECK(port_of(R"("image": "nginx")") == 0);
-}
-
 TEST_CASE("labels: a model at the top level is refused, because it would not run") {
     ConfigRequest request;
     request.config = R"({"kubernetes": {"discover_namespaces": ["a"], "decode_workload": "deploy/chat"}})";

@@ -240,10 +240,55 @@ TEST_CASE("pod table: a new pod that crashes beside the old ones is reported") {
     rig.pool.has_old_replicas = true;
     rig.pods.push_back(deployment_pod("chat", "e", 1, false));
     rig.pods.back()["status"]["containerStatuses"][0]["state"]["waiting"]["reason"] = "CrashLoopBackOff";
-    CHECK(rig.warnings().empty());
+    CHECK(
+        rig.warnings().starts_with("PodFails: pod chat-5d8f-e of deployment/chat fails (CrashLoopBackOff)"));
     rig.now += Seconds{300.0};
     CHECK(rig.warnings().starts_with("UpdateStalled: the update of deployment/chat does not advance (Crash"));
     CHECK(rig.read().unschedulable == Replicas{0});
+}
+
+TEST_CASE("pod table: a first crash is named at once, and a pod that only starts is not") {
+    InventoryRig rig;
+    rig.pods[0] = deployment_pod("chat", "a", 1, false);
+    json& container = rig.pods[0]["status"]["containerStatuses"][0];
+    container = {{"started", false}, {"state", {{"running", json::object()}}}};
+    CHECK(rig.warnings().empty());
+    container["lastState"]["terminated"] = {{"reason", "OOMKilled"}, {"exitCode", 137}};
+    CHECK(rig.warnings().find("(OOMKilled: a container has exited with code 137)") != std::string::npos);
+    CHECK(rig.read().unschedulable == Replicas{0});
+    container["ready"] = true;
+    CHECK(rig.warnings().empty());
+}
+
+TEST_CASE("pod table: claims that give no known accelerator are reported, until it is added") {
+    const std::string claim = R"({"spec": {"devices": {"requests": [
+        {"name": "chips", "exactly": {"deviceClassName": "big-chip", "count": 2}}]}},
+        "status": {"allocation": {"devices": {"results": [
+        {"request": "chips", "driver": "chips.example.com"}, {"request": "chips", "driver": "chips.example.com"}]}}}})";
+    InventoryRig rig;
+    rig.pool.gpus.reset();
+    rig.pods.resize(1);
+    rig.pool.replicas = rig.pool.serving = rig.pool.updated = rig.pool.present = 1;
+    rig.pods[0]["spec"].erase("containers");
+    rig.pods[0]["spec"]["resourceClaims"][0]["resourceClaimName"] = "chips";
+    rig.claims["chips"] = parse_resource_claim(claim);
+    CHECK(rig.warnings().starts_with("ClaimsWithoutGpus: the claims of pod chat-5d8f-a"));
+    for (const char* name : {"big-chip", "chips.example.com"}) {
+        rig.claims["chips"] = parse_resource_claim(claim, {name});
+        CHECK(rig.held() == 2);
+        CHECK(rig.warnings().empty());
+    }
+}
+
+TEST_CASE("pod table: a vendor's name is no type of GPU") {
+    const auto type_of = [](const json& selector) {
+        return parse_pod(json{{"spec", {{"nodeSelector", selector}}}}.dump()).value_or(Pod{}).gpu_type;
+    };
+    CHECK(type_of({{"accelerator", "nvidia"}}).empty());
+    CHECK(type_of({{"accelerator", "nvidia"}, {"karpenter.azure.com/sku-gpu-name", "H100"}}) == "H100");
+    CHECK(type_of({{"kubernetes.azure.com/accelerator", "nvidia"},
+                   {"node.kubernetes.io/instance-type", "Standard_NC40ads_H100_v5"}}) ==
+          "Standard_NC40ads_H100_v5");
 }
 
 TEST_CASE("pod table: a cordon that lasts orders no replacements, and is reported") {

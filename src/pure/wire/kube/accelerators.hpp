@@ -1,0 +1,18 @@
+// Which resources and devices count as GPUs. Other accelerators, such as TPUs, count in the same way.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace dynaplan::wire {
+
+// Names of resources, device classes and DRA drivers that count besides the known ones.
+using AcceleratorNames = std::vector<std::string>;
+
+// For a name in a container's requests or limits.
+[[nodiscard]] bool is_gpu_resource(std::string_view name, const AcceleratorNames& more);
+// For a device class or a driver. Claims also give network cards and NVLink domains.
+[[nodiscard]] bool is_gpu_device(std::string_view name, const AcceleratorNames& more);
+
+}  // namespace dynaplan::wire

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""A label finds engines behind a mesh, on other paths and on several ranks. Usage: models_engines_test.py DYNAPLAN"""
+
+import json
+
+from models_case import ClusterPlanner, FakeWorkload, ModelsCase, name_of, run_cases
+
+from fake_cluster import ENGINE  # models_case has put it on the path
+
+AGENT_PAGE = "istio_agent_process_open_fds 12\nenvoy_server_live 1\n"
+TRTLLM_PAGE = 'trtllm_model_config_info{model_name="demo"} 1\n'
+LOCAL_RANKS = 8
+
+
+def row_of(planner: ClusterPlanner, workload: FakeWorkload) -> dict:
+    return planner.running().get(name_of(workload), {"warnings": [], "gpus": None, "activity": ""})
+
+
+def wait_warning(planner: ClusterPlanner, workload: FakeWorkload, words: str) -> str:
+    found = planner.until(lambda: [text for text in row_of(planner, workload)["warnings"] if words in text], f"a warning has {words}",
+                          lambda: row_of(planner, workload)["warnings"])
+    return found[0]
+
+
+def ranks_of(planner: ClusterPlanner, workload: FakeWorkload) -> int:
+    code, state = planner.call("GET", f"/deployments/{name_of(workload)}/v1/state")
+    return len(state["engines"]) if code == 200 else 0
+
+
+class Engines(ModelsCase):
+    def add(self, name: str, pages: dict, container: dict, annotations: dict | None = None, **shape: object) -> FakeWorkload:
+        manifest = self.cluster.manifest("a", name, **shape)
+        manifest["spec"]["template"]["spec"]["containers"][0] |= container
+        manifest["spec"]["template"]["metadata"]["annotations"] = annotations or {}
+        return self.cluster.add_workload(manifest, pages)
+
+    def add_wide_ep(self, name: str, **shape: object) -> FakeWorkload:
+        """Each replica has two pods, with one server for each rank."""
+        self.cluster.install("LeaderWorkerSet")
+        first = self.cluster.reserve_ports(LOCAL_RANKS)
+        manifest = self.cluster.manifest("a", name, kind="LeaderWorkerSet", gpus=LOCAL_RANKS, **shape)
+        group = manifest["spec"]["leaderWorkerTemplate"]
+        group["size"] = 2
+        script = f"vllm serve big --port {first} --data-parallel-multi-port-external-lb --data-parallel-size-local $LOCAL"
+        group["workerTemplate"]["spec"]["containers"][0] |= {
+            "command": ["sh", "-c", script], "env": [{"name": "LOCAL", "value": str(LOCAL_RANKS)}], "ports": []}
+        pages = {(first + rank, "/metrics"): ENGINE for rank in range(LOCAL_RANKS)}
+        return self.cluster.add_workload(manifest, pages, dict(pages), rate=32)
+
+    def test_engines_are_found_behind_a_mesh_and_on_other_paths(self) -> None:
+        agent = self.cluster.reserve_ports(2)
+        port, annotated = agent + 1, {"prometheus.io/port": str(agent), "prometheus.io/path": "/stats/prometheus"}
+        declared = {"ports": [{"containerPort": port}]}
+        workloads = [
+            self.add("istio", {(agent, "/stats/prometheus"): AGENT_PAGE, (port, "/metrics"): ENGINE}, declared, annotated),
+            self.add("mtls", {(agent, "/stats/prometheus"): ENGINE}, declared, annotated),
+            self.add("trtllm", {(port, "/metrics"): "[]", (port, "/prometheus/metrics"): TRTLLM_PAGE}, declared),
+            self.add("nim", {(port, "/v1/metrics"): ENGINE}, declared)]
+        planner = self.serve()
+        for workload in workloads:
+            planner.wait_answer(workload, "Accepted")
+        self.assertNotRegex(planner.program.err.text, "warning .*(found no engine|the response is JSON|HTTP status 404|no metrics of)")
+
+    def test_the_urls_are_named_until_one_has_an_engine(self) -> None:
+        port = self.cluster.reserve_ports(1)
+        chat = self.add("chat", {(port, "/metrics"): AGENT_PAGE, (port, "/v1/metrics"): 404}, {"ports": [{"containerPort": port}]})
+        planner = self.serve()
+        self.assertRegex(wait_warning(planner, chat, "found no engine's metrics"),
+                         rf":{port}/metrics \(no series of an engine\), .*:{port}/v1/metrics \(HTTP status 404\); .*dynaplan/path")
+        planner.wait_answer(chat, "NoEngine")
+        planner.until(lambda: "waiting for the metrics of an engine" in row_of(planner, chat)["activity"], "it does not ask for targets")
+        chat.serving.pages[port, "/v1/metrics"] = ENGINE
+        planner.wait_answer(chat, "Accepted")
+
+    def test_all_ranks_of_a_replica_are_read(self) -> None:
+        big = self.add_wide_ep("big")
+        planner = self.serve()
+        planner.wait_answer(big, "Accepted")
+        planner.until(lambda: (ranks_of(planner, big), row_of(planner, big)["gpus"]) == (16, 16), "16 ranks and 16 GPUs are found",
+                      lambda: json.dumps([ranks_of(planner, big), row_of(planner, big)]))
+
+    def test_a_replica_of_which_only_some_ranks_answer_is_not_counted_in_part(self) -> None:
+        big = self.add_wide_ep("big")
+        silent = max(big.serving.worker_pages)
+        big.serving.worker_pages[silent] = 500
+        planner = self.serve()
+        self.assertIn(f":{silent[0]}/metrics: HTTP status 500", wait_warning(planner, big, "only 15 of its 16 servers answer"))
+        planner.wait_answer(big, "NoEngine")
+        self.assertEqual((ranks_of(planner, big), big.replicas), (0, 1))
+
+    def test_a_pod_that_starts_causes_no_warning_and_one_that_crashes_is_named(self) -> None:
+        chat = self.cluster.add_model("a", "chat", ready=False)
+        planner = self.serve()
+        pod = chat.pods()[0]
+        planner.program.err.until(f"{pod.name} is starting")
+        self.assertNotIn("Connection refused", planner.program.err.text + json.dumps(row_of(planner, chat)))
+        pod.patch({"status": {"containerStatuses": [{"name": "engine", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]}})
+        wait_warning(planner, chat, f"pod {pod.name} of deployment/chat fails (CrashLoopBackOff)")
+
+    def test_the_platform_or_the_team_can_count_another_accelerator(self) -> None:
+        chip, other = (self.add(name, None, {"resources": {"limits": {f"example.com/{name}": "4"}}}) for name in ("chip", "other"))
+        planner = self.serve({"kubernetes.gpu_resources": ["example.com/chip"]})
+        planner.wait_answer(other, "Refused", "set the annotation dynaplan/gpus")
+        other.annotate(gpus=2)
+        planner.until(lambda: [row_of(planner, one)["gpus"] for one in (chip, other)] == [4, 2], "their GPUs are counted")
+
+
+if __name__ == "__main__":
+    run_cases()
