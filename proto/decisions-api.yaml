@@ -321,6 +321,7 @@ paths:
       description: |
         On Kubernetes, this writes the annotation `dynaplan/pause`. Elsewhere only the leader takes it. See docs/guides/incidents.md.
         422 means that a count does not fit, and nothing was changed. After a 503, `deployments` shows which ones are paused.
+        A call for all models also gets 503 while one has not started, or a namespace has not been listed.
         A call for several deployments leaves their earlier pauses in place, and says so in `warning`.
       security: [{}, {token: []}]
       parameters:
@@ -572,6 +573,7 @@ components:
             type: object
             properties:
               error: {type: string}
+              warning: {type: string, description: Names the models that are refused and do not run.}
               deployments:
                 type: array
                 items:
@@ -714,6 +716,35 @@ components:
         budget: {type: integer, nullable: true, description: The shared GPU budget; only at the root of several deployments.}
         config_error: {type: string, description: Why the configuration file is not in force; likewise.}
         discovery_warnings: {type: array, items: {type: string}, description: Labelled models that do not run and namespaces that cannot be read; likewise.}
+        models_listed: {type: boolean, description: "False until the workloads of every watched namespace have been listed; likewise."}
+        models:
+          type: array
+          description: Every known model, also one that does not run; likewise.
+          items:
+            type: object
+            required: [name, namespace, source, state, message, problem, since, scaling_stopped]
+            properties:
+              name: {type: string}
+              namespace: {type: string}
+              source: {type: string, enum: [file, label]}
+              state: {type: string, enum: [starting, scaling, advising, measuring, no_engine, refused, failed, removed]}
+              message: {type: string}
+              problem: {type: string, nullable: true, description: Why its newest settings are not in force.}
+              since: {type: number, description: The Unix time at which it entered the state.}
+              scaling_stopped: {type: boolean, description: As the metric dynaplan_model_scaling_stopped.}
+        teams:
+          type: array
+          description: The sums of the running models of each namespace; likewise.
+          items:
+            type: object
+            required: [namespace, models, gpus, wanted_gpus, gpu_limit, cost_per_hour]
+            properties:
+              namespace: {type: string}
+              models: {type: integer}
+              gpus: {type: number}
+              wanted_gpus: {type: integer, description: Without a budget.}
+              gpu_limit: {type: integer, nullable: true, description: Its max_gpus in namespace_budgets.}
+              cost_per_hour: {type: number, nullable: true, description: Of the models that have a price.}
         deployments:
           type: array
           items:

@@ -52,7 +52,7 @@ MAY_USE["app"] = set(MAY_USE) | {"app"}
 
 # The sibling subfolders that each subfolder of a layer may include. Files directly in the layer may include all of them.
 _ADAPTERS = {"adapters", "adapters/kube"}
-_BELOW_CLI = {"config", "input", "usage", "watch", "serve"} | _ADAPTERS
+_BELOW_CLI = {"config", "models", "input", "usage", "watch", "serve"} | _ADAPTERS
 SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
     "app": {
         "config": {"config/labels"},
@@ -62,7 +62,8 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
         "usage": {"config"},
         "retention": {"config"},
         "watch": {"config", "input", "usage", "retention"} | _ADAPTERS,
-        "serve": {"config", "config/labels", "input", "usage", "watch", "retention"} | _ADAPTERS,
+        "models": {"config", "config/labels"},
+        "serve": {"config", "config/labels", "input", "models", "usage", "watch", "retention"} | _ADAPTERS,
         "cli": _BELOW_CLI,
         **{f"cli/{name}": _BELOW_CLI | {"cli"} for name in ("live", "replay", "decisions", "simulate", "profile", "forecast")},
         "cli/operate": _BELOW_CLI | {"cli", "cli/decisions"},

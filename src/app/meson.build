@@ -16,7 +16,13 @@ app_config_units = custom_target(command: unify, output: units.format('app_confi
 app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, wire_dep, schedule_dep, json_dep, yaml_dep])
 app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep, wire_dep, schedule_dep, budget_dep.partial_dependency(links: true)])
 
-app_uses = [app_config_dep, replay_dep, report_dep, trial_dep, usage_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
+app_models_units = custom_target(command: unify, output: units.format('app_models').split(),
+  input: files('models/desired_models.cpp', 'models/model_record.cpp', 'models/model_table.cpp', 'models/model_verdict.cpp',
+    'models/model_version.cpp', 'models/stored_models.cpp'))
+app_models_lib = static_library('app_models', app_models_units, kwargs: app_settings, dependencies: [app_config_dep, json_dep, spdlog_dep])
+app_models_dep = declare_dependency(link_with: app_models_lib, dependencies: [app_config_dep, spdlog_dep])
+
+app_uses = [app_models_dep, replay_dep, report_dep, trial_dep, usage_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
   runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
 app_serve_src = files(
   'input/mapped_segment.cpp', 'input/temporary_spool.cpp',
@@ -33,9 +39,9 @@ app_serve_src = files(
   'usage/decision_notes.cpp', 'usage/history_json.cpp',
   'usage/ledger_file.cpp', 'usage/stored_usage.cpp', 'usage/usage_meter.cpp', 'usage/usage_rates.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
-  'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp', 'serve/deployment_reloader.cpp',
-  'serve/model_discovery.cpp', 'serve/model_review.cpp',
-  'serve/deployment_changes.cpp', 'serve/deployment_review.cpp', 'serve/config_copy.cpp', 'serve/operator_routes.cpp',
+  'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp',
+  'serve/label_watch.cpp', 'serve/model_check.cpp', 'serve/model_reader.cpp', 'serve/model_reconciler.cpp', 'serve/model_steps.cpp',
+  'serve/models_json.cpp', 'serve/worker_lanes.cpp', 'serve/config_copy.cpp', 'serve/operator_routes.cpp',
   'serve/served_deployment_pause.cpp', 'serve/status_json.cpp', 'input/model_estimates.cpp',
 )
 app_serve_units = custom_target(command: unify, output: units.format('app_serve').split(),

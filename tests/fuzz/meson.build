@@ -11,6 +11,7 @@ fuzz_targets = {
   'checkpoint': files('checkpoint_target.cpp'),
   'config': files('config_target.cpp'),
   'annotations': files('annotations_target.cpp'),
+  'stored_models': files('stored_models_target.cpp'),
   'config_update': files('config_update_target.cpp'),
   'engine_page': files('engine_page_target.cpp'),
   'target_file': files('target_file_target.cpp'),
@@ -43,7 +44,7 @@ endforeach
 # The parsers of the edge are compiled in, so that the sanitized build of src/pure needs no network code.
 fuzz_target_units = custom_target(command: unify, output: units.format('fuzz_targets').split(),
   input: [fuzz_src, connector_lease_src, net_credential_src, net_proxy_src])
-fuzz_uses = [core_dep, wire_tools_dep, wire_dep, plan_dep, profile_dep, usage_dep, app_config_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep]
+fuzz_uses = [core_dep, wire_tools_dep, wire_dep, plan_dep, profile_dep, usage_dep, app_models_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep]
 fuzz_lib = static_library('fuzz_targets', fuzz_target_units, include_directories: fuzz_inc, dependencies: fuzz_uses)
 fuzz_test = executable('fuzz_test', 'corpus_test.cpp', 'generator.cpp', include_directories: fuzz_inc, link_with: fuzz_lib,
   cpp_args: ['-DDYNAPLAN_CORPUS_DIR="@0@"'.format(meson.current_source_dir() / 'corpus')], dependencies: [fuzz_uses, test_dep])

@@ -77,6 +77,8 @@ std::string try_pause_stamp(std::string_view text);
 std::string try_exec_credential(std::string_view bytes);
 // Labelled workloads, one on each line, or the file of accepted annotations.
 std::string try_annotations(std::string_view bytes);
+// The file of the models that have run.
+std::string try_stored_models(std::string_view bytes);
 // The value of HTTP_PROXY or NO_PROXY.
 std::string try_proxy(std::string_view text);
 
@@ -84,7 +86,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 33> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 34> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -96,6 +98,7 @@ inline constexpr std::array<Target, 33> targets{{{"fpm", try_fpm},
                                                  {"engine_page", try_engine_page},
                                                  {"target_file", try_target_file},
                                                  {"annotations", try_annotations},
+                                                 {"stored_models", try_stored_models},
                                                  {"stock_file", try_stock_file},
                                                  {"schedule", try_schedule},
                                                  {"envelope", try_envelope},

@@ -5,7 +5,7 @@
 namespace dynaplan::app {
 
 double random_part() {
-    static std::minstd_rand generator{std::random_device{}()};
+    thread_local std::minstd_rand generator{std::random_device{}()};
     return std::generate_canonical<double, 32>(generator);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <deque>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -161,43 +162,29 @@ std::string resolved_folder(const std::string& folder) {
 }
 
 // Two planners that write to one place would take each other's decisions for their own.
-void check_places(const std::vector<LoadedConfig>& list, std::vector<std::string>& problems) {
-    std::map<std::string, std::string> taken;
-    for (const LoadedConfig& one : list) {
-        const AppConfig& c = one.config;
-        const std::string& name = one.share->name;
-        if (c.scale_requests.enabled)
+void check_places(const std::vector<DeploymentNeeds>& list, std::vector<std::string>& problems) {
+    std::map<std::string_view, const std::string*> taken;
+    for (const DeploymentNeeds& one : list) {
+        const std::string& name = one.loaded.share->name;
+        if (one.loaded.config.scale_requests.enabled)
             problems.push_back("deployments: " + name +
                                ": scale_requests: is not supported with multiple deployments; run a separate "
                                "`dynaplan serve` for scale requests");
-        const auto claim = [&](const std::string& field, const std::string& shown, const std::string& place) {
-            const auto [at, fresh] = taken.emplace(field + place, name);
-            if (!fresh)
-                problems.push_back("deployments: " + at->second + " and " + name + " would both write to " +
-                                   field + " " + shown + "; use a different value for each");
-        };
-        if (c.decisions.store == StoreKind::file)
-            claim("decisions.path", c.decisions.path, resolved_folder(c.decisions.path));
-        if (c.decisions.store == StoreKind::etcd)
-            claim("namespace", c.deployment.dynamo_namespace + " in etcd", c.deployment.dynamo_namespace);
-        if (c.journal.dir) claim("journal.dir", *c.journal.dir, resolved_folder(*c.journal.dir));
-        if (c.planner.advisory) continue;
-        for (const std::string& object : scaled_objects(c)) {
-            const auto [at, fresh] = taken.emplace(c.kubernetes.kubeconfig.value_or("") + ':' + object, name);
-            if (!fresh && at->second != name)
-                problems.push_back("deployments: " + at->second + " and " + name + " would both scale " +
-                                   object + "; remove one of them, or give it another workload");
+        for (const ExclusivePlace& place : one.places) {
+            const std::string& holder = *taken.emplace(place.key, &name).first->second;
+            if (holder != name) problems.push_back(place_conflict(holder, name, place));
         }
     }
 }
 
 // What the budget cannot be kept without: each replica's GPUs, and room for all minimums.
-void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string>& problems) {
-    const std::int64_t budget = list.front().share->most_gpus;
-    const auto& quotas = list.front().share->quotas;
+void check_budget(const std::vector<DeploymentNeeds>& list, const DeploymentShare& share,
+                  std::vector<std::string>& problems) {
+    const std::int64_t budget = share.most_gpus;
+    const auto& quotas = share.quotas;
     std::int64_t all = 0;
     std::string arithmetic;
-    for (const LoadedConfig& one : list) {
+    for (const auto& [one, places, least] : list) {
         const PlannerConfig& c = one.config.planner;
         const std::string& name = one.share->name;
         const bool from_workloads = one.config.deployment.environment == DeployedBy::kubernetes;
@@ -208,7 +195,6 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
             problems.push_back("deployments: " + name + ": " + std::string{to_string(role)} +
                                "_engine_num_gpu: is required when deployments share a budget");
         }
-        const std::int64_t least = minimum_gpus(one);
         all += least;
         arithmetic += (arithmetic.empty() ? "" : " + ") + std::to_string(least) + " (" + name + ")";
     }
@@ -217,7 +203,7 @@ void check_budget(const std::vector<LoadedConfig>& list, std::vector<std::string
         problems.push_back("max_gpu_budget: deployment minimums exceed the GPU budget: " + arithmetic +
                            " = " + std::to_string(all) + " GPUs, budget " + std::to_string(budget));
     }
-    const std::int64_t floor = list.front().share->least_gpus;
+    const std::int64_t floor = share.least_gpus;
     if (budget >= 0 && floor > budget) {
         problems.push_back("min_gpu_budget: " + std::to_string(floor) + " exceeds max_gpu_budget, " +
                            std::to_string(budget));
@@ -258,17 +244,52 @@ bool of_process(std::string_view path) {
 
 std::string name_of(const LoadedConfig& loaded) { return loaded.share ? loaded.share->name : ""; }
 
-std::vector<std::string> deployment_conflicts(const std::vector<LoadedConfig>& list) {
+std::vector<ExclusivePlace> places_of(const LoadedConfig& loaded) {
+    const AppConfig& c = loaded.config;
+    std::vector<ExclusivePlace> places;
+    const auto add = [&places](const std::string& field, const std::string& shown, const std::string& place) {
+        places.push_back(
+            {field + place, "write to " + field + " " + shown + "; use a different value for each"});
+    };
+    if (c.decisions.store == StoreKind::file)
+        add("decisions.path", c.decisions.path, resolved_folder(c.decisions.path));
+    if (c.decisions.store == StoreKind::etcd)
+        add("namespace", c.deployment.dynamo_namespace + " in etcd", c.deployment.dynamo_namespace);
+    if (c.journal.dir) add("journal.dir", *c.journal.dir, resolved_folder(*c.journal.dir));
+    if (c.planner.advisory) return places;
+    for (const std::string& object : scaled_objects(c))
+        places.push_back({c.kubernetes.kubeconfig.value_or("") + ':' + object,
+                          "scale " + object + "; remove one of them, or give it another workload", true});
+    return places;
+}
+
+std::string place_conflict(const std::string& holder, const std::string& other, const ExclusivePlace& place) {
+    return "deployments: " + holder + " and " + other + " would both " + place.conflict;
+}
+
+std::vector<std::string> deployment_conflicts(const std::vector<DeploymentNeeds>& list,
+                                              const DeploymentShare& share) {
     std::vector<std::string> problems;
     check_places(list, problems);
-    check_budget(list, problems);
+    check_budget(list, share, problems);
     return problems;
 }
 
-std::int64_t minimum_gpus(const LoadedConfig& loaded) {
-    const auto told = [&loaded](std::string_view name) {
-        const auto found = loaded.workload_gpus.find(name);
-        return found != loaded.workload_gpus.end() ? std::optional{found->second} : std::nullopt;
+std::vector<std::string> deployment_conflicts(const std::vector<LoadedConfig>& list) {
+    std::deque<std::vector<ExclusivePlace>> places;
+    std::vector<DeploymentNeeds> needs;
+    needs.reserve(list.size());
+    for (const LoadedConfig& one : list)
+        needs.push_back({one, places.emplace_back(places_of(one)), minimum_gpus(one)});
+    return deployment_conflicts(needs, *list.front().share);
+}
+
+std::int64_t minimum_gpus(const LoadedConfig& loaded) { return minimum_gpus(loaded, loaded.workload_gpus); }
+
+std::int64_t minimum_gpus(const LoadedConfig& loaded, const WorkloadGpus& instead) {
+    const auto told = [&instead](std::string_view name) {
+        const auto found = instead.find(name);
+        return found != instead.end() ? std::optional{found->second} : std::nullopt;
     };
     const PlannerConfig& c = loaded.config.planner;
     if (c.measure_only) return 0;

@@ -66,7 +66,27 @@ struct LoadedDeployments {
 };
 [[nodiscard]] LoadedDeployments load_deployments(const ConfigRequest&);
 
-// Why valid deployments cannot run together. `list` is not empty.
+// A store, a folder or a workload that only one deployment may write to.
+struct ExclusivePlace {
+    std::string key;       // the same for every spelling
+    std::string conflict;  // completes "A and B would both "
+    bool is_workload = false;
+    bool operator==(const ExclusivePlace&) const = default;
+};
+[[nodiscard]] std::vector<ExclusivePlace> places_of(const LoadedConfig&);
+[[nodiscard]] std::string place_conflict(const std::string& holder, const std::string& other,
+                                         const ExclusivePlace&);
+
+// What a valid deployment needs among others.
+struct DeploymentNeeds {
+    const LoadedConfig& loaded;
+    const std::vector<ExclusivePlace>& places;
+    std::int64_t minimum_gpus = 0;
+};
+// Why they cannot run together under the budget of the share.
+[[nodiscard]] std::vector<std::string> deployment_conflicts(const std::vector<DeploymentNeeds>&,
+                                                            const DeploymentShare&);
+// The same under the budget of the first. `list` is not empty.
 [[nodiscard]] std::vector<std::string> deployment_conflicts(const std::vector<LoadedConfig>& list);
 // Empty without `deployments`.
 [[nodiscard]] std::string name_of(const LoadedConfig&);
@@ -75,6 +95,8 @@ struct LoadedDeployments {
 
 // The GPUs that a deployment's minimums need.
 [[nodiscard]] std::int64_t minimum_gpus(const LoadedConfig&);
+using WorkloadGpus = decltype(LoadedConfig::workload_gpus);
+[[nodiscard]] std::int64_t minimum_gpus(const LoadedConfig&, const WorkloadGpus& instead);
 // Whether the configuration gives the GPUs of every replica of a role of the mode.
 [[nodiscard]] bool knows_gpus(const PlannerConfig&, Role);
 

@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include "app/serve/models_json.hpp"
 #include "app/serve/operator_routes.hpp"
 #include "budget/grant_json.hpp"
 #include "observe/report_page.hpp"
@@ -32,13 +33,13 @@ void write_missing(wire::JsonWriter& w, const runtime::Service& service) {
 }  // namespace
 
 DeploymentRoutes::DeploymentRoutes(const ServedDeployment::Parts& parts, Deployments& deployments,
-                                   ServeBudget& budget, const Refusals& refused)
+                                   ServeBudget& budget, const ModelTable& models)
     : io_{parts.io},
       texts_{parts.texts},
       deployments_{deployments},
       seats_{budget},
       budget_{budget.shared()},
-      refused_{refused},
+      models_{models},
       config_problem_{parts.config_problem} {
     all_.add("GET", "/v1/deployments",
              [this](HttpRequest, const RouteParameters&, Reply reply) { list(std::move(reply)); });
@@ -94,8 +95,11 @@ void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts) {
         w.key("discovery_warnings").begin_array();
         for (const std::string& warning : discovery_warnings("")) w.value(warning);
         w.end_array();
+        write_models(w, models_);
+        write_teams(w, deployments_, seats_);
     };
-    add_operator_routes(add, {io_, parts.ledgers, running, write_process});
+    add_operator_routes(
+        add, {io_, parts.ledgers, running, write_process, [this] { return unreached_models(models_); }});
 }
 
 std::vector<std::string> DeploymentRoutes::names() const {
@@ -141,12 +145,13 @@ void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest 
     const std::string name{rest.substr(0, rest.find('/'))};
     const auto found = std::ranges::find_if(deployments_, [&](const auto& d) { return d->name() == name; });
     if (found == deployments_.end()) {
-        reply.answer(
-            seats_.seat_of(name)
-                ? net::error_response(503, "the deployment is starting; try again")
-                : net::error_response(
-                      404, "unknown deployment; see /v1/deployments, or choose one of: " + choices()));
-        return;
+        const ModelRecord* record = models_.find(name);
+        if (record != nullptr && record->state == ModelState::starting)
+            return reply.answer(net::error_response(503, "the deployment is starting; try again"));
+        return reply.answer(net::error_response(
+            404, record != nullptr
+                     ? record->verdict.message
+                     : "unknown deployment; see /v1/deployments, or choose one of: " + choices()));
     }
     if (name.size() == rest.size()) {  // the page's own links are relative to the folder
         return reply.answer({308, "application/json", "", {{"Location", request.path + "/"}}});
@@ -194,7 +199,7 @@ void DeploymentRoutes::list(net::Reply reply) const {
         w.end_object();
     }
     w.end_array().key("refused").begin_array();
-    for (const auto& [name, cause] : refused_)
+    for (const auto& [name, cause] : models_.refused_entries())
         w.begin_object().member("name", name).member("cause", cause).end_object();
     w.end_array().end_object();
     reply.answer({200, "application/json", std::move(body)});
@@ -229,7 +234,9 @@ void DeploymentRoutes::metrics(net::Reply reply) {
             {budget_.arbiter().settled() ? std::optional{budget_.arbiter().limit(number)} : std::nullopt,
              budget_.arbiter().held(number), budget_.wanted(i)});
     }
-    values->add_arbiter(budget_, refused_.size(), config_problem_("").empty());
+    values->add_arbiter(budget_, models_.refused_entries().size(), config_problem_("").empty());
+    for (const auto& [name, record] : models_.records())
+        values->add_model(name, record.name_space, to_string(record.state), record.scaling_stopped);
     const auto waiting = std::make_shared<net::Reply>(std::move(reply));
     boost::asio::post(texts_, [&io = io_, values, waiting] {
         const auto text = std::make_shared<const std::string>(values->text());

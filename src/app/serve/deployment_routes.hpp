@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "app/serve/deployment_changes.hpp"
+#include "app/models/model_table.hpp"
 #include "app/serve/live_http.hpp"
 #include "app/serve/serve_budget.hpp"
 #include "app/serve/served_deployment.hpp"
@@ -32,7 +32,7 @@ class DeploymentRoutes {
 public:
     using Deployments = std::vector<std::unique_ptr<ServedDeployment>>;
     // Everything must outlive this object.
-    DeploymentRoutes(const ServedDeployment::Parts&, Deployments&, ServeBudget&, const Refusals&);
+    DeploymentRoutes(const ServedDeployment::Parts&, Deployments&, ServeBudget&, const ModelTable&);
 
     [[nodiscard]] LiveHttp::Handles handles();
 
@@ -54,7 +54,7 @@ private:
     Deployments& deployments_;
     const ServeBudget& seats_;
     const runtime::SharedBudget& budget_;
-    const Refusals& refused_;
+    const ModelTable& models_;
     std::function<std::string(const std::string&)> config_problem_;
     net::Router all_;
     net::Router health_;

@@ -165,8 +165,11 @@ Result<wire::Pause> requested_pause(const std::string& body, Mode mode) {
 
 // Collects what each deployment made of a call, and answers after the last.
 struct PauseAnswer {
-    explicit PauseAnswer(net::Reply to, std::size_t deployments) : reply{std::move(to)}, left{deployments} {
-        w.begin_object().key("deployments").begin_array();
+    PauseAnswer(net::Reply to, std::size_t deployments, const Unreached& unreached)
+        : reply{std::move(to)}, left{deployments}, errors{unreached.error} {
+        w.begin_object();
+        if (!unreached.warning.empty()) w.member("warning", unreached.warning);
+        w.key("deployments").begin_array();
     }
 
     void take(ServedDeployment& deployment, const Result<std::string>& result) {
@@ -195,7 +198,9 @@ struct PauseAnswer {
 // Nothing changes unless the request is valid for every deployment.
 void answer_pause(const OperatorScope& scope, const net::HttpRequest& request, net::Reply reply) {
     std::vector<std::pair<ServedDeployment*, std::optional<wire::Pause>>> changes;
-    const bool keeps_earlier = scope.deployments().size() > 1 || asks_for(request, "keep_earlier");
+    const Unreached unreached = scope.unreached ? scope.unreached() : Unreached{};
+    const bool keeps_earlier =
+        scope.deployments().size() > 1 || !unreached.error.empty() || asks_for(request, "keep_earlier");
     for (ServedDeployment* deployment : scope.deployments()) {
         changes.emplace_back(deployment, std::nullopt);
         if (request.method == "DELETE") continue;
@@ -212,8 +217,10 @@ void answer_pause(const OperatorScope& scope, const net::HttpRequest& request, n
         changes.back().second = *pause;
     }
     if (changes.empty())
-        return reply.answer(net::error_response(net::http_status::unavailable, "no deployment is running"));
-    const auto answer = std::make_shared<PauseAnswer>(std::move(reply), changes.size());
+        return reply.answer(
+            net::error_response(net::http_status::unavailable,
+                                unreached.error.empty() ? "no deployment is running" : unreached.error));
+    const auto answer = std::make_shared<PauseAnswer>(std::move(reply), changes.size(), unreached);
     for (const auto& change : changes) {
         ServedDeployment* const deployment = change.first;
         const auto take = [answer, deployment](const Result<std::string>& result) {

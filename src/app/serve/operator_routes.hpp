@@ -17,6 +17,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include "app/serve/models_json.hpp"
 #include "app/serve/served_deployment.hpp"
 #include "net/http/router.hpp"
 #include "wire/base/json_writer.hpp"
@@ -28,6 +29,7 @@ struct OperatorScope {
     boost::asio::thread_pool& ledgers;
     std::function<std::vector<ServedDeployment*>()> deployments;
     std::function<void(wire::JsonWriter&)> write_process{};  // further members of the status; may be empty
+    std::function<Unreached()> unreached{};                  // likewise
 };
 
 // `add` must check the token of calls that change something.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -26,9 +27,10 @@
 #include "app/adapters/watched_file.hpp"
 #include "app/input/runtime_trace.hpp"
 #include "app/serve/config_copy.hpp"
-#include "app/serve/deployment_reloader.hpp"
 #include "app/serve/deployment_routes.hpp"
 #include "app/serve/live_http.hpp"
+#include "app/serve/model_reconciler.hpp"
+#include "app/serve/models_json.hpp"
 #include "app/serve/serve_budget.hpp"
 #include "app/serve/serve_folders.hpp"
 #include "app/serve/served_deployment.hpp"
@@ -101,14 +103,14 @@ public:
             if (auto opened = deployments_[i]->open_sources(); !opened) return named(i, opened.error());
         }
         if (!loaded_.defaults) return {};
-        auto discovery = ModelDiscovery::open(io_, *loaded_.defaults, request_.environment);
-        if (!discovery) return tl::unexpected{discovery.error()};
-        discovery_ = std::move(*discovery);
+        auto labels = LabelWatch::open(io_, loaded_.defaults->loaded.config, request_.environment);
+        if (!labels) return tl::unexpected{labels.error()};
+        labels_ = std::move(*labels);
         return {};
     }
 
-    // `listed`: the deployments as the file gave them.
-    void run(const std::vector<LoadedConfig>& listed) {
+    // `given`: as the file gave it.
+    void run(const LoadedDeployments& given) {
         await_signal();
         boost::asio::post(texts_, step_back);
         const PlannerConfig& planner = first().config.planner;
@@ -124,16 +126,18 @@ public:
         // The first address in the log is the planner's own: scripts go by it.
         for (const auto& deployment : deployments_) deployment->start();
         if (budget_) {
-            reloader_.emplace(DeploymentReloader::Parts{io_, deployments_, *budget_, refused_,
-                                                        std::bind_front(&Program::open_late, this),
-                                                        options_.last_good, discovery_.get()},
-                              request_, listed, first().share);
-            reloader_->watch();
+            const std::string home =
+                labels_ ? labels_->home() : first().config.deployment.pod_namespace.value_or("default");
+            reconciler_.emplace(
+                ModelReconciler::Parts{io_, models_, deployments_, *budget_,
+                                       std::bind_front(&Program::open_late, this), options_.last_good,
+                                       labels_.get()},
+                DesiredModelReader::Start{request_, given.list, refused_, given.defaults, home});
         } else if (options_.watch_config) {
             file_watch_ =
                 watch_file(io_, request_.config.value_or(""), [this](const auto&) { reload(false); });
         }
-        if (!budget_) from_file_ = started_with_ = listed.front();
+        if (!budget_) from_file_ = started_with_ = given.list.front();
         io_.run();
         for (const auto& deployment : deployments_) deployment->begin_to_finish();
         for (const auto& deployment : deployments_) deployment->close_journal(end_by_);
@@ -167,17 +171,15 @@ private:
     }
 
     [[nodiscard]] std::vector<std::string> discovery_warnings(const std::string& name) const {
-        return discovery_ ? discovery_->warnings(name) : std::vector<std::string>{};
+        if (!labels_) return {};
+        std::vector<std::string> lines = name.empty() ? labels_->problems() : std::vector<std::string>{};
+        std::ranges::move(label_warnings(models_, name), std::back_inserter(lines));
+        return lines;
     }
 
     // Without a name, of any deployment.
     [[nodiscard]] std::string config_problem(const std::string& name) const {
-        if (!loaded_.several()) return reload_problem_;
-        std::vector<std::string> problems = reloader_ ? reloader_->problems() : std::vector<std::string>{};
-        for (const auto& [refused, cause] : refused_) {
-            if (name.empty() || name == refused) problems.push_back("refused " + refused + ": " + cause);
-        }
-        return boost::algorithm::join(problems, "; ");
+        return loaded_.several() ? models_.config_problem(name) : reload_problem_;
     }
 
     Result<std::unique_ptr<ServedDeployment>> open_late(const LoadedConfig& loaded, RestoredPlanner restored,
@@ -214,7 +216,7 @@ private:
         if (loaded_.several()) {
             budget_.emplace(io_, deployments_);
             if (auto opened = budget_->open(loaded_); !opened) return opened;
-            routes_.emplace(parts(), deployments_, *budget_, refused_);
+            routes_.emplace(parts(), deployments_, *budget_, models_);
             handles = routes_->handles();
         } else {
             runtime::Api* const api = &deployments_.front()->api();
@@ -247,7 +249,7 @@ private:
 
     // `all` also undoes the changes that were made over HTTP, if the file has not changed.
     void reload(bool all) {
-        if (reloader_) return reloader_->reload_all();
+        if (reconciler_) return reconciler_->reload_all();
         const ConfigCopy copy{request_, options_.last_good};
         LoadedDeployments loaded = load_deployments(request_);
         if (loaded.ok() && loaded.several()) loaded.problems = {"adding `deployments` requires a restart"};
@@ -279,7 +281,7 @@ private:
         end_by_ = std::chrono::steady_clock::now() + stop_bound;
         end_at_the_latest(end_by());
         file_watch_.reset();
-        if (reloader_) reloader_->quiet();
+        if (reconciler_) reconciler_->quiet();
         if (budget_) budget_->quiet();
         for (const auto& deployment : deployments_) deployment->prepare_to_end();
         for (const auto& deployment : deployments_) deployment->quiet();
@@ -300,7 +302,8 @@ private:
     LoadedConfig started_with_;                            // likewise, as the file gave it
     LoadedConfig from_file_;                               // likewise, at the last reload
     ConfigRequest request_;
-    Refusals refused_;
+    Refusals refused_;                                              // at the start
+    ModelTable models_{first().share.value_or(DeploymentShare{})};  // only where there are several
     boost::asio::io_context io_{1};
     std::shared_ptr<zmq::context_t> zmq_ = zmq_context();
     std::optional<net::Access> access_;
@@ -314,9 +317,9 @@ private:
     boost::asio::thread_pool texts_{1};
     boost::asio::thread_pool ledgers_{1};
     std::optional<boost::asio::thread_pool> traces_;  // reads warm-up traces
-    std::unique_ptr<ModelDiscovery> discovery_;
-    std::optional<DeploymentReloader> reloader_;  // only where there are several
-    std::shared_ptr<void> file_watch_;            // only where there is one
+    std::unique_ptr<LabelWatch> labels_;
+    std::optional<ModelReconciler> reconciler_;  // only where there are several
+    std::shared_ptr<void> file_watch_;           // only where there is one
     boost::asio::signal_set signals_;
 };
 
@@ -355,8 +358,9 @@ int serve(const LoadedDeployments& given, const ConfigRequest& request, const Re
         spdlog::error("{}", opened.error().message);
         return 1;
     }
-    std::vector<LoadedConfig> listed = given.list;
-    for (std::size_t i = 0; i < listed.size(); ++i) listed[i].workload_gpus = loaded.list[i].workload_gpus;
+    LoadedDeployments listed = given;
+    for (std::size_t i = 0; i < listed.list.size(); ++i)
+        listed.list[i].workload_gpus = loaded.list[i].workload_gpus;
     program.run(listed);
     // All is written.
     end_at_the_latest(std::min(program.end_by(), std::chrono::steady_clock::now() + last_moments));

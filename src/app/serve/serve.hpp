@@ -3,7 +3,7 @@
 #pragma once
 
 #include "app/config/config_deployments.hpp"
-#include "app/serve/deployment_changes.hpp"
+#include "app/models/desired_models.hpp"
 
 namespace dynaplan::app {
 

@@ -35,17 +35,20 @@ void log_budget(const runtime::GpuBudgets& budgets) {
     spdlog::info("shared GPU budget set to {}", budgets.max < 0 ? "unlimited" : std::to_string(budgets.max));
 }
 
-// An empty list keeps the budgets of `config`.
-budget::ArbiterConfig config_of(const std::vector<LoadedConfig>& list, budget::ArbiterConfig config) {
+budget::ArbiterConfig with_seats(budget::ArbiterConfig config, const std::vector<ServeBudget::Seat>& seats) {
     config.names.clear();
     config.minimum.clear();
-    for (const LoadedConfig& one : list) {
-        config.names.push_back(one.share->name);
-        config.minimum.emplace_back(minimum_gpus(one));
-        config.most = Gpus{one.share->most_gpus};
-        config.least = Gpus{one.share->least_gpus};
-        config.quotas = one.share->quotas;
+    for (const ServeBudget::Seat& seat : seats) {
+        config.names.push_back(seat.name);
+        config.minimum.push_back(seat.minimum);
     }
+    return config;
+}
+
+budget::ArbiterConfig with_budgets(budget::ArbiterConfig config, const DeploymentShare& share) {
+    config.most = Gpus{share.most_gpus};
+    config.least = Gpus{share.least_gpus};
+    config.quotas = share.quotas;
     return config;
 }
 
@@ -64,30 +67,39 @@ wire::GpuTypes gpu_types_of(ServedDeployment* deployment, const budget::Scope& s
     return deployment->kubernetes()->fleet().gpu_types(role, pool);
 }
 
+}  // namespace
+
 std::string budget_namespace(ServedDeployment& deployment) {
     if (deployment.kubernetes() != nullptr) return deployment.kubernetes()->fleet().address().name_space;
     return deployment.config().kubernetes.name_space.value_or("default");
 }
 
-}  // namespace
+ServeBudget::Seat ServeBudget::seat_for(const LoadedConfig& loaded, std::int64_t minimum_gpus) {
+    const std::optional<std::int64_t>& own = loaded.share->own_most_gpus;
+    return {loaded.share->name, Gpus{minimum_gpus}, loaded.share->weight,
+            own ? std::optional{Gpus{*own}} : std::nullopt};
+}
 
-std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vector<LoadedConfig>& list) {
+std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vector<Seat>& list) {
+    std::map<std::string_view, std::size_t> numbers;
+    for (const Seat& one : list) numbers.emplace(one.name, numbers.size());
+    std::ranges::sort(deployments_, {}, [&numbers](const auto& d) { return numbers.at(d->name()); });
     std::vector<runtime::SharedBudget::Member> members;
-    for (const LoadedConfig& one : list) {
-        const auto own = one.share->own_most_gpus;
+    auto next = deployments_.begin();
+    for (const Seat& one : list) {
         const std::size_t seat = members.size();
-        members.push_back({nullptr, one.share->weight, own ? std::optional{Gpus{*own}} : std::nullopt});
-        const auto served = std::ranges::find(deployments_, one.share->name, &ServedDeployment::name);
-        if (served == deployments_.end()) continue;
+        members.push_back({nullptr, one.weight, one.most});
+        if (next == deployments_.end() || (*next)->name() != one.name) continue;
+        const auto served = next++;
         members.back().service = &(*served)->service();
         members.back().set_candidate = std::bind_front(&ServedDeployment::set_candidate, served->get());
         members.back().name_space = budget_namespace(**served);
         members.back().gpu_types = std::bind_front(gpu_types_of, served->get());
-        (*served)->budget_warnings = [this, name = one.share->name] {
+        (*served)->budget_warnings = [this, name = one.name] {
             const std::optional<std::size_t> number = seat_of(name);
             return number ? shared_->warnings(*number) : std::vector<std::string>{};
         };
-        (*served)->most_by_quotas = [this, name = one.share->name] {
+        (*served)->most_by_quotas = [this, name = one.name] {
             const std::optional<std::size_t> number = seat_of(name);
             return number ? shared_->most_by_quotas(*number) : std::nullopt;
         };
@@ -99,34 +111,34 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
 
 Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
     first_ = loaded.first();
-    auto arbiter = budget::Arbiter::create(config_of(loaded.list, config_of({first_}, {})));
+    std::vector<Seat> seats;
+    for (const LoadedConfig& one : loaded.list) seats.push_back(seat_for(one, minimum_gpus(one)));
+    auto arbiter = budget::Arbiter::create(with_seats(with_budgets({}, *first_.share), seats));
     if (!arbiter) return tl::unexpected{arbiter.error()};
     runtime::SharedBudget::Parts parts{
         clock_, [this](std::function<void()> task) { boost::asio::post(io_, std::move(task)); },
         [this](const budget::Call& call, const std::vector<std::string>& lines) {
             if (folder_) folder_->append_call(call.at, budget::bytes_of(call), lines);
         }};
-    shared_.emplace(std::move(*arbiter), connect(loaded.list), std::move(parts));
+    shared_.emplace(std::move(*arbiter), connect(seats), std::move(parts));
     announcer_.emplace(io_, announce_interval, [this] { announce_problems(); });
     arm();
     return open_journal();
 }
 
-void ServeBudget::reconfigure(const std::vector<LoadedConfig>& list) {
+void ServeBudget::reconfigure(const std::vector<Seat>& list, const DeploymentShare& share) {
     const runtime::GpuBudgets before = budgets();
-    seat(list, config_of(list, shared_->arbiter().config()));
+    seat(list, with_seats(with_budgets(shared_->arbiter().config(), share), list));
     if (const runtime::GpuBudgets now = budgets(); now.min != before.min || now.max != before.max)
         log_budget(now);
 }
 
-void ServeBudget::follow(const std::vector<LoadedConfig>& list) {
-    budget::ArbiterConfig config = config_of(list, shared_->arbiter().config());
-    config.most = shared_->arbiter().config().most;
-    config.least = shared_->arbiter().config().least;
-    seat(list, std::move(config));
+void ServeBudget::follow(const std::vector<Seat>& list) {
+    const budget::ArbiterConfig& now = shared_->arbiter().config();
+    seat(list, std::ranges::equal(list, now.names, {}, &Seat::name) ? now : with_seats(now, list));
 }
 
-void ServeBudget::seat(const std::vector<LoadedConfig>& list, budget::ArbiterConfig config) {
+void ServeBudget::seat(const std::vector<Seat>& list, budget::ArbiterConfig config) {
     const budget::ArbiterConfig& now = shared_->arbiter().config();
     if (config.most < Gpus{0}) config.most = budget::unlimited_gpus;
     const bool regroups =

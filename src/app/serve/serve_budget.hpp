@@ -20,8 +20,20 @@
 
 namespace dynaplan::app {
 
+// The namespace whose budget applies to it.
+[[nodiscard]] std::string budget_namespace(ServedDeployment&);
+
 class ServeBudget {
 public:
+    // Of a deployment that runs, or is about to.
+    struct Seat {
+        std::string name;
+        Gpus minimum{};
+        double weight = 1.0;
+        std::optional<Gpus> most{};  // its own maximum
+    };
+    [[nodiscard]] static Seat seat_for(const LoadedConfig&, std::int64_t minimum_gpus);
+
     ServeBudget(boost::asio::io_context& io, std::vector<std::unique_ptr<ServedDeployment>>& deployments)
         : io_{io}, deployments_{deployments}, wake_{io} {}
 
@@ -29,10 +41,10 @@ public:
     Result<void> open(const LoadedDeployments&);
     // After a deployment's planner did something.
     void look(std::size_t deployment);
-    // After a reload: the deployments of the list, running or not, and its budget.
-    void reconfigure(const std::vector<LoadedConfig>&);
-    // After one of them has started or failed to. The budget stays.
-    void follow(const std::vector<LoadedConfig>&);
+    // Takes the seats, their minimums and the budget of the share.
+    void reconfigure(const std::vector<Seat>&, const DeploymentShare&);
+    // After a deployment has started or stopped. Nothing is divided anew unless the names have changed.
+    void follow(const std::vector<Seat>&);
     // The deployment's number in shared().
     [[nodiscard]] std::optional<std::size_t> seat_of(std::string_view name) const;
     [[nodiscard]] runtime::GpuBudgets budgets() const;
@@ -44,8 +56,8 @@ public:
     [[nodiscard]] const port::Journal& journal() const;
 
 private:
-    std::vector<runtime::SharedBudget::Member> connect(const std::vector<LoadedConfig>&);
-    void seat(const std::vector<LoadedConfig>&, budget::ArbiterConfig);
+    std::vector<runtime::SharedBudget::Member> connect(const std::vector<Seat>&);
+    void seat(const std::vector<Seat>&, budget::ArbiterConfig);
     Result<void> open_journal();
     void announce_problems();
     void arm();

@@ -56,7 +56,7 @@ public:
         boost::asio::thread_pool& ledgers;        // one thread
         // Why the file is not in force for the named deployment; empty if it is.
         std::function<std::string(const std::string&)> config_problem;
-        // As ModelDiscovery::warnings().
+        // Of the named labelled model. Without a name, of the watches and the models that do not run.
         std::function<std::vector<std::string>(const std::string&)> discovery_warnings;
     };
     // `name` belongs to each entry of the log; empty where there is one deployment.

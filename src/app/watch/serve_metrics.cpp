@@ -377,6 +377,16 @@ void Metrics::add_arbiter(const runtime::SharedBudget& budget, std::size_t refus
                    runtime::StepTimes::bounds_s, budget.calls().counts, budget.calls().sum_s);
 }
 
+void Metrics::add_model(const std::string& deployment, const std::string& name_space, std::string_view state,
+                        bool scaling_stopped) {
+    out_.label_all("deployment", deployment);
+    out_.gauge("dynaplan_model_state", "1 for the present state of each known model.");
+    out_.sample(1.0, {{"workload_namespace", name_space}, {"state", state}});
+    out_.gauge("dynaplan_model_scaling_stopped",
+               "1 if the model was scaled and no longer is, unless that was plainly meant.");
+    out_.sample(scaling_stopped ? 1.0 : 0.0, {{"workload_namespace", name_space}});
+}
+
 std::string Metrics::text() {
     for (const Engines& engines : engines_) {
         out_.label_all("deployment", engines.deployment);

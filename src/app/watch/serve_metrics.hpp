@@ -57,6 +57,9 @@ public:
     };
     void add_budget(const std::string& deployment, const BudgetPart&);
     void add_arbiter(const runtime::SharedBudget&, std::size_t refused_deployments, bool config_in_force);
+    // Of every known model, also one that does not run.
+    void add_model(const std::string& deployment, const std::string& name_space, std::string_view state,
+                   bool scaling_stopped);
     [[nodiscard]] std::string text();
 
 private:

@@ -193,7 +193,7 @@ class Labels(LabelCase):
         until(lambda: self.desired(name="code") > 1, "code scales up")
 
     def test_mistakes_rollbacks_and_outages_remove_no_replica(self) -> None:
-        self.add(self.api, "chat", TARGETS | {"dynaplan/max_endpoint": "1"})
+        self.add(self.api, "chat", TARGETS | {"dynaplan/max_endpoint": "3"})
         self.add(self.api, "web", TARGETS | {"dynaplan/max_endpoint": "1"}, replicas=9)
         self.add(self.api, "proxy", TARGETS, gpus=0)
         self.start({"max_gpu_budget": 8})
@@ -204,11 +204,12 @@ class Labels(LabelCase):
         until(lambda: self.desired(name="chat") == 3, "chat has its minimum")
         wait_told(self.api, "web", "NoEngine")
         wait_told(self.api, "proxy", "Refused", "GPU")
-        for script, words in ((annotate + "tfft=1s", "did you mean dynaplan/ttft?"), (annotate + "tfft- dynaplan/ttft=0.5", "means 0.5 ms"),
-                              ("kubectl rollout undo deployment/chat", "dynaplan/max_endpoint: a rollback has restored"),
-                              (annotate + "max_endpoint=5", "dynaplan/min_endpoint: a rollback has removed")):
+        for script, reason, words in ((annotate + "tfft=1s", "Refused", "did you mean dynaplan/ttft?"),
+                                      (annotate + "tfft- dynaplan/ttft=0.5", "Refused", "means 0.5 ms"),
+                                      ("kubectl rollout undo deployment/chat", "Accepted", "max_endpoint 3, min_endpoint 3. A rollback"),
+                                      (annotate + "max_endpoint=5", "Accepted", "max_endpoint 5, min_endpoint 3. A rollback")):
             self.shell(script)
-            wait_told(self.api, "chat", "Refused", words)
+            wait_told(self.api, "chat", reason, words)
             self.assertIn(words, self.status())
         self.assertIn("warning: proxy: ", self.status())
 
@@ -229,6 +230,7 @@ class Labels(LabelCase):
 
         self.assertNotIn("is unreadable", self.server.err.text)
         self.assertEqual(self.server.stop(), 0)
+        self.shell(annotate + "tfft=1s")
         next(self.folder.rglob("_annotations.json")).write_text("{")
         self.server = self.run_pod(self.planner_pods()[0], FAST, self.server.ports)
         self.wait_ticks("web", 2)

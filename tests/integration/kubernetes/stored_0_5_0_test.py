@@ -50,10 +50,11 @@ class StoredObjects(LabelCase):
 
     def test_the_accepted_annotations_outlast_a_rollback(self) -> None:
         self.restore("chat.json")
+        self.shell("kubectl annotate deployment chat dynaplan/tfft=1s")
         self.restore_volume_and_start()
         wait_told(self.api, "chat", "Refused", "scales the model chat with ttft 500 ms, itl 40 ms, max_endpoint 4, min_endpoint 3")
-        self.shell("kubectl annotate --overwrite deployment chat dynaplan/itl=40ms dynaplan/max_endpoint=4")
-        wait_told(self.api, "chat", "Refused", "dynaplan/min_endpoint: a rollback has removed")
+        self.shell("kubectl annotate --overwrite deployment chat dynaplan/tfft- dynaplan/max_endpoint=4")
+        wait_told(self.api, "chat", "Accepted", "itl 50 ms, max_endpoint 4, min_endpoint 3. A rollback has removed dynaplan/min_endpoint")
         self.assertEqual((self.desired(name="chat"), self.vllm), (3, {}))
 
     def test_the_workload_gives_the_last_order_to_a_new_lease(self) -> None:

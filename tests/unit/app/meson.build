@@ -10,11 +10,14 @@ test('app', executable('app_test', app_test_units,
 test('app kubernetes', executable('app_kubernetes_test', files('adapters/kube_access_test.cpp', 'adapters/kube_start_test.cpp'),
   include_directories: include_directories('../..'), dependencies: [app_dep, test_dep]),
   suite: 'unit')
-test('app labels', executable('app_labels_test', files('serve/model_review_test.cpp'), dependencies: [app_dep, test_dep]), suite: 'unit')
 test('app retention', executable('app_retention_test', files('retention/retention_test.cpp'),
   include_directories: include_directories('../..'), dependencies: [app_dep, test_dep]), suite: 'unit')
 test('app engines', executable('app_engines_test', files('adapters/deployed_engines_test.cpp'), dependencies: [app_dep, json_dep, test_dep]),
   suite: 'unit')
+app_models_test = executable('app_models_test', files('models/labels_test.cpp', 'models/model_life_test.cpp'),
+  include_directories: include_directories('../..'), dependencies: [app_models_dep, test_dep])
+test('app models', app_models_test, suite: 'unit', timeout: 300)
+test('app models, many seeds', app_models_test, args: '-tc=models: once*', env: {'DYNAPLAN_LONG': '1'}, suite: ['long', 'long-models'], timeout: 1800)
 # The program as a user runs it, and as a program in another language drives it.
 foreach name : ['profile_program_test', 'replay_program_test', 'step_program_test', 'upgrade_program_test', 'trace_program_test', 'warm_up_program_test',
     'help_test', 'trace_layouts_test', 'simulate_journal_test', 'simulate_limits_test']

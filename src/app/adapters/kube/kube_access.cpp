@@ -47,4 +47,10 @@ net::KubeClientOptions kube_client_options(const KubernetesConfig& config) {
     return options;
 }
 
+net::KubeClientOptions kube_start_options(const KubernetesConfig& config) {
+    net::KubeClientOptions options = kube_client_options(config);
+    if (config.start_timeout <= Seconds{0.0}) options.backoff.attempts_max = 1;
+    return options;
+}
+
 }  // namespace dynaplan::app

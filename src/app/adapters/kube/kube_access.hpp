@@ -20,5 +20,7 @@ Result<net::KubeAccess> kube_access(const KubernetesConfig&, const Environment&)
 std::string kube_namespace(const AppConfig&, const net::KubeAccess&);
 
 net::KubeClientOptions kube_client_options(const KubernetesConfig&);
+// For the requests before a start. With a start_timeout_s of 0, each is repeated only once.
+net::KubeClientOptions kube_start_options(const KubernetesConfig&);
 
 }  // namespace dynaplan::app

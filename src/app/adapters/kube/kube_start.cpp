@@ -140,8 +140,8 @@ DeploymentRead read_deployment(const LoadedConfig& given, const Environment& env
     const auto access = kube_access(given.config.kubernetes, environment);
     if (!access) return refused(access.error().message, true);
     boost::asio::io_context io{1};
-    net::KubeClientOptions options = kube_client_options(given.config.kubernetes);
-    bool logged = false;
+    net::KubeClientOptions options = kube_start_options(given.config.kubernetes);
+    bool logged = given.config.kubernetes.start_timeout <= Seconds{0.0};
     options.on_retry = [&given, &logged](const std::string& why) {
         if (std::exchange(logged, true)) return;
         spdlog::warn("{}kubernetes: {}; retrying for up to {:g} s (kubernetes.start_timeout_s)",
@@ -164,7 +164,9 @@ DeploymentRead read_deployment(const LoadedConfig& given, const Environment& env
     reader.run();
     if (!reader.graph) {
         const net::KubeFailure& failed = reader.graph.error();
-        return refused("kubernetes: " + failed.message, !may_pass(failed.status));
+        DeploymentRead read = refused("kubernetes: " + failed.message, !may_pass(failed.status));
+        read.is_unread = true;
+        return read;
     }
     if (scales_workloads(given.config))
         return with_graph(workload_facts(given.config, *reader.graph), *reader.graph);

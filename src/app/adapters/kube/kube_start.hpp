@@ -58,6 +58,7 @@ struct DeploymentRead {
     bool wrong = false;                   // configuration, graph or rights are: exit code 2
     std::vector<std::string> remarks{};   // for the log
     std::vector<std::string> notes{};     // likewise, but no warnings
+    bool is_unread = false;               // the API server did not give the workloads
 };
 // Asks the API server, and waits for one that does not answer for kubernetes.start_timeout_s. Blocks: before
 // the loop runs. The preflight check has made sure that the graph has a name.

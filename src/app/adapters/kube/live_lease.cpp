@@ -309,8 +309,8 @@ Result<std::string> check_lease_rights(const AppConfig& config) {
     const auto access = kube_access(settings, process_environment());
     if (!access) return tl::unexpected{access.error()};
     const wire::GraphAddress graph = graph_address(config, *access);
-    auto denial = connector::lease_denial(*access, kube_client_options(settings),
-                                          lease_address(config, graph), graph, {workload_names(config)});
+    auto denial = connector::lease_denial(*access, kube_start_options(settings), lease_address(config, graph),
+                                          graph, {workload_names(config)});
     if (!denial) return failure("kubernetes: " + denial.error().message);
     if (!denial->empty() && settings.leader_election.value_or(false))
         return failure("kubernetes.leader_election: " + *denial);

@@ -9,7 +9,7 @@
 #include "app/cli/commands.hpp"
 #include "app/cli/config_flags.hpp"
 #include "app/serve/config_preflight.hpp"
-#include "app/serve/deployment_review.hpp"
+#include "app/serve/model_check.hpp"
 #include "app/serve/serve.hpp"
 #include "app/watch/live_log.hpp"
 
@@ -20,13 +20,9 @@ namespace {
 // Keeps the entries of `deployments` that can run, if there are any.
 Refusals drop_invalid(LoadedDeployments& loaded, const ConfigRequest& request) {
     log_to_stderr(loaded.first().config.log);
-    AcceptedDeployments accepted = review_deployments({request, {}, {}, {}, true}).accepted;
-    if (loaded.defaults ? !loaded.defaults->loaded.ok() : accepted.list.empty()) return {};
-    for (const auto& [name, cause] : accepted.refused)
-        spdlog::error("configuration: refused {}: {}", name, cause);
-    loaded.list = std::move(accepted.list);
-    loaded.problems.clear();
-    return accepted.refused;
+    Refusals refused = drop_invalid_entries(loaded, request.environment);
+    for (const auto& [name, cause] : refused) spdlog::error("configuration: refused {}: {}", name, cause);
+    return refused;
 }
 
 struct ServeFlags {

@@ -34,6 +34,7 @@ void print_pauses(const nlohmann::ordered_json& answer) {
         if (row.contains("warning"))
             tell_lines("warning: ", {terminal_text(name + row.value("warning", ""))});
     }
+    if (answer.contains("warning")) tell_lines("warning: ", {terminal_text(answer.value("warning", ""))});
 }
 
 // The planner writes to its store in the background. An operator may kill it right after this command.

@@ -66,6 +66,38 @@ std::string advice_text(const nlohmann::ordered_json& row) {
     return text;
 }
 
+// Adds the column STATE, and a row for each model that does not run.
+void add_states(std::vector<TextRow>& rows, const nlohmann::ordered_json& models) {
+    rows.front().insert(rows.front().end() - 1, "STATE");
+    const std::size_t columns = rows.front().size();
+    for (const auto& model : models) {
+        const std::string state = model.value("state", "");
+        const auto row = std::find_if(rows.begin() + 1, rows.end(), [&](const TextRow& one) {
+            return one.front() == model.value("name", "");
+        });
+        if (row != rows.end()) {
+            row->insert(row->end() - 1, state);
+            continue;
+        }
+        TextRow& added = rows.emplace_back(columns, "-");
+        added.front() = model.value("name", "");
+        added[columns - 2] = state;
+        // The cause of a refusal is among the warnings.
+        added.back() = state == "refused" || state == "failed" ? "Not scaled." : model.value("message", "");
+    }
+}
+
+std::string teams_text(const nlohmann::ordered_json& teams) {
+    if (teams.size() < 2) return "";
+    std::vector<TextRow> rows{{"NAMESPACE", "MODELS", "GPUS", "WANTED", "LIMIT", "COST/H"}};
+    for (const auto& team : teams) {
+        rows.push_back({team.value("namespace", "")});
+        for (const char* key : {"models", "gpus", "wanted_gpus", "gpu_limit", "cost_per_hour"})
+            rows.back().push_back(figure_text(number_at(team, key)));
+    }
+    return '\n' + table_text(rows);
+}
+
 std::string status_text(const nlohmann::ordered_json& status) {
     std::vector<TextRow> rows{{"MODEL", "READY", "GPUS", "REQ/S", "LOAD", "ATTAINMENT", "COST/H", "STATUS"}};
     const bool advises = std::ranges::any_of(status.at("deployments"), gives_advice);
@@ -91,7 +123,8 @@ std::string status_text(const nlohmann::ordered_json& status) {
     for (const std::string& warning : status.value("discovery_warnings", std::vector<std::string>{}))
         warn(warning);
     const auto budget = number_at(status, "budget");
-    return table_text(rows) +
+    if (status.contains("models")) add_states(rows, status.at("models"));
+    return table_text(rows) + teams_text(status.value("teams", nlohmann::ordered_json::array())) +
            (budget && gpus ? figure_text(gpus) + " of " + figure_text(budget) + " GPUs are in use.\n" : "") +
            notes;
 }

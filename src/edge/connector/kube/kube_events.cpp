@@ -52,9 +52,18 @@ KubeEvents::KubeEvents(net::KubeClient& client, std::string instance, Warn warn)
 
 void KubeEvents::record(KubeEvent event, net::TokenBucket::Time now,
                         std::chrono::system_clock::time_point wall) {
+    // A bucket that has filled up again is as good as a new one.
+    if (now - swept_at_ >= refill_interval) {
+        swept_at_ = now;
+        std::erase_if(allowances_, [now](const auto& entry) {
+            return now - entry.second.used_at >= burst * refill_interval;
+        });
+    }
     Allowance& allowance = allowances_[event.object.name_space + '/' + event.object.kind + '/' +
                                        event.object.name + '/' + event.reason];
+    allowance.used_at = now;
     if (queue_.size() >= queue_max || !allowance.bucket.take(now)) {
+        if (event.on_dropped) return event.on_dropped(0);
         ++allowance.omitted;
         return;
     }
@@ -62,22 +71,24 @@ void KubeEvents::record(KubeEvent event, net::TokenBucket::Time now,
         event.message += " The rate limit left out " + pluralized(omitted, "earlier Event") + '.';
     last_stamp_ = std::max<std::chrono::nanoseconds>(wall.time_since_epoch(),
                                                      last_stamp_ + std::chrono::nanoseconds{1});
-    queue_.push_back(create_event(event, instance_, last_stamp_));
+    queue_.emplace_back(create_event(event, instance_, last_stamp_), event.on_dropped);
     if (queue_.size() == 1) send_first();
 }
 
 void KubeEvents::send_first() {
-    client_.call(
-        queue_.front(), [this, alive = std::weak_ptr{alive_}](const net::KubeResult<std::string>& answer) {
-            if (alive.expired()) return;
-            // The fleet reports a server that does not answer. A conflict means that an earlier attempt
-            // succeeded.
-            const unsigned status = answer ? 0 : answer.error().status;
-            if (status != 0 && status != net::http_status::conflict && warned_.insert(status).second)
-                warn_("cannot write Events, which does not affect scaling: " + answer.error().message);
-            queue_.pop_front();
-            if (!queue_.empty()) send_first();
-        });
+    client_.call(queue_.front().first, [this, alive = std::weak_ptr{alive_}](
+                                           const net::KubeResult<std::string>& answer) {
+        if (alive.expired()) return;
+        // The fleet reports a server that does not answer. A conflict means that an earlier attempt
+        // succeeded.
+        const unsigned status = answer ? 0 : answer.error().status;
+        if (status != 0 && status != net::http_status::conflict && warned_.insert(status).second)
+            warn_("cannot write Events, which does not affect scaling: " + answer.error().message);
+        if (!answer && status != net::http_status::conflict && queue_.front().second)
+            queue_.front().second(status);
+        queue_.pop_front();
+        if (!queue_.empty()) send_first();
+    });
 }
 
 }  // namespace dynaplan::connector

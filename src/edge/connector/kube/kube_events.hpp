@@ -1,5 +1,5 @@
 // Writes Kubernetes Events, one request at a time, so that they never take the connections that scaling
-// needs. An Event that cannot be written is dropped.
+// needs. An Event that cannot be written is dropped, and its sender can ask to be told.
 //
 // The loop's thread. The client must outlive it. Nothing is sent or reported after destruction.
 #pragma once
@@ -14,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "connector/kube/object_reference.hpp"
 #include "net/http/rate_limit.hpp"
@@ -28,6 +29,8 @@ struct KubeEvent {
     std::string message;
     // Of the Events on one object that have the same number, only the first is kept.
     std::optional<std::uint64_t> number{};
+    // Gets the server's status, or 0, if the Event is dropped. May be empty.
+    std::function<void(unsigned status)> on_dropped{};
 };
 
 class KubeEvents {
@@ -46,11 +49,14 @@ public:
 
     void record(KubeEvent, net::TokenBucket::Time now, std::chrono::system_clock::time_point wall);
     [[nodiscard]] std::size_t queued() const { return queue_.size(); }
+    // The pairs of object and reason whose rate it remembers.
+    [[nodiscard]] std::size_t remembered() const { return allowances_.size(); }
 
 private:
     struct Allowance {
         net::TokenBucket bucket{1.0 / refill_interval.count(), burst};
         std::int64_t omitted = 0;
+        net::TokenBucket::Time used_at{};
     };
 
     void send_first();
@@ -59,7 +65,8 @@ private:
     std::string instance_;
     Warn warn_;
     std::map<std::string, Allowance> allowances_;
-    std::deque<wire::KubeCall> queue_;  // the first is in flight
+    net::TokenBucket::Time swept_at_{};
+    std::deque<std::pair<wire::KubeCall, std::function<void(unsigned)>>> queue_;  // the first is in flight
     std::chrono::nanoseconds last_stamp_{0};
     std::set<unsigned> warned_;
     std::shared_ptr<int> alive_ = std::make_shared<int>(0);

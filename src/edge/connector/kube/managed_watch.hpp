@@ -1,13 +1,16 @@
 // Follows the labelled workloads of some namespaces, and the autoscalers that scale them. It needs five
 // watches for each namespace, or five for the whole cluster.
 //
-// While the API server is away, the last answer stands. The loop's thread. The client must outlive it.
+// While the API server is away, the last answer stands. The loop's thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,27 +25,42 @@ namespace dynaplan::connector {
 
 class ManagedWatch {
 public:
-    // The namespace "*" stands for all.
-    ManagedWatch(boost::asio::io_context&, net::KubeClient&, const std::vector<std::string>& namespaces,
-                 const std::function<double()>& random);
+    // By namespace, so that the requests of one never wait for those of another. "*" stands for all.
+    using Clients = std::map<std::string, net::KubeClient>;
+    ManagedWatch(boost::asio::io_context&, Clients, const std::function<double()>& random);
     ManagedWatch(const ManagedWatch&) = delete;
     ManagedWatch& operator=(const ManagedWatch&) = delete;
 
-    // Whether anything has changed since the last call. False until every first list has succeeded or failed.
+    // Whether anything has changed since the last call.
     [[nodiscard]] bool take_change();
     // A namespace counts only once its workloads and its autoscalers have been read.
     [[nodiscard]] std::vector<wire::ManagedWorkload> workloads() const;
-    [[nodiscard]] bool has_read_all() const;
-    // One line for each namespace that cannot be read now.
+    [[nodiscard]] std::set<std::string> unread_namespaces() const;
+    // One line for each namespace that cannot be read now, and for each installed kind that is forbidden.
     [[nodiscard]] std::vector<std::string> problems() const;
 
     struct Object {
         wire::ManagedWorkload workload;
         ObjectReference reference;
         std::string version;  // the resourceVersion at which `workload` last changed
+        bool is_as_first_listed = false;
     };
     // By the key of the workload. Null if it is gone.
     [[nodiscard]] const Object* find(const std::string& key) const;
+
+    // A watch does not tell why a workload has left it.
+    struct Departure {
+        enum class Cause : std::uint8_t {
+            deleted,
+            unlabelled,
+            released,  // the label is false
+            unseen,    // it has the label, or may not be read
+        };
+        Cause cause = Cause::deleted;
+        Object object;
+    };
+    // By the key of the workload. `done` gets nothing if the API server fails.
+    void look_up(const std::string& key, std::function<void(const std::optional<Departure>&)> done);
 
     struct Kind {
         const char* name;
@@ -58,13 +76,16 @@ private:
         std::string name_space;
         bool read = false;
         std::string failure{};
+        bool is_left_out = false;                   // an optional kind that is forbidden
         std::map<std::string, std::string> keys{};  // by NAMESPACE/NAME: its own key, or that of its target
         std::unique_ptr<net::KubeWatch> watch{};
     };
     [[nodiscard]] net::KubeWatch::Callbacks callbacks_for(Collection&);
+    void take_failure(Collection&, const std::string& why);
     void put(Collection&, const net::KubeObject&);
     void erase(Collection&, const std::string& name);
 
+    Clients clients_;
     std::map<std::string, Object> objects_;
     std::list<Collection> collections_;
     bool changed_ = false;

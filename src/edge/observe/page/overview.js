@@ -88,7 +88,27 @@ function followUsage() {
   refresh();
 }
 
-function modelCells(row) {
+function stateCell(model) {
+  const level = model?.scaling_stopped || ['refused', 'failed'].includes(model?.state) ? 'bad' : model?.state === 'no_engine' ? 'warn' : 'none';
+  return levelled(model?.state.replace('_', ' ') ?? '–', level);
+}
+
+// The models that do not run come last, and have no figures.
+function modelRows({deployments, models = []}) {
+  const byName = new Map(models.map((model) => [model.name, model]));
+  const running = new Set(deployments.map(({name}) => name));
+  return [...deployments.map((row) => modelCells(row, byName.get(row.name))),
+          ...models.filter(({name}) => !running.has(name)).map((model) => [model.name, ...Array(6).fill('–'), stateCell(model), model.message])];
+}
+
+function teamTable(teams = []) {
+  if (teams.length < 2) return [];
+  const figures = ['Models', 'GPUs', 'Wanted', 'Limit', 'Cost an hour'].map((name) => ({name, kind: 'number'}));
+  const rows = teams.map((team) => [team.namespace, ...[team.models, team.gpus, team.wanted_gpus, team.gpu_limit, team.cost_per_hour].map((value) => orDash(value, amount))]);
+  return [element('h2', 'Namespaces'), labelledTable('Namespaces', ['Namespace', ...figures], rows)];
+}
+
+function modelCells(row, model) {
   const roles = Object.values(row.roles);
   const met = row.attainment === null ? 'none' : meetsTarget(row, row.attainment) ? 'good' : 'bad';
   const estimated = row.attainment !== null && row.attainment_source === 'estimated' ? '~' : '';
@@ -96,7 +116,7 @@ function modelCells(row) {
           roles.map(({ready, desired}) => `${ready} / ${desired}`).join(' + '), `${orDash(row.gpus)} / ${orDash(row.gpu_limit)}`,
           orDash(row.requests_per_second), roles.map(({load}) => orDash(load)).join(' + '),
           [levelled(estimated + orDash(row.attainment, percentText), met), row.measure_only ? '' : ` of ${row.slo_attainment}%`],
-          orDash(row.cost_per_hour, amount),
+          orDash(row.cost_per_hour, amount), stateCell(model),
           levelled(row.activity, row.paused ? 'warn' : 'none')];
 }
 
@@ -172,14 +192,16 @@ class Overview {
     document.body.classList.toggle('old', !this.connected);
     fill('connection', [element('p', this.connected ? 'Live' : 'Disconnected; reconnecting', {class: 'state', 'data-level': this.connected ? 'good' : 'bad'})]);
     if (!this.status) return;
-    const {deployments, config_error: broken} = this.status;
+    const {deployments, config_error: broken, discovery_warnings: discovery = []} = this.status;
     const own = (row) => row.warnings.filter((text) => text !== row.activity && !text.startsWith('The configuration')).map((text) => [`${row.name}: ${text}`, 'warn']);
-    const notes = [...(broken ? [[`The configuration file is not in force: ${broken}`, 'bad']] : []), ...deployments.flatMap(own).slice(0, OVERVIEW_ROWS)];
+    const notes = [...(broken ? [[`The configuration file is not in force: ${broken}`, 'bad']] : []),
+                   ...[...discovery.map((text) => [text, 'warn']), ...deployments.flatMap(own)].slice(0, OVERVIEW_ROWS)];
     fill('alerts', notes.map(([text, level]) => element('p', text, {class: 'note', 'data-level': level})));
     fill('figures', overviewTiles(this.status));
     const figures = ['Ready / desired', 'GPUs / limit', 'Requests/s', 'Load', 'Attainment', 'Cost an hour'].map((name) => ({name, kind: 'number'}));
     fill('models', [element('h2', 'Models'), element('p', 'The load is in replicas. A ~ marks an estimated attainment.'),
-                    labelledTable('Models', ['Model', ...figures, {name: 'Status', kind: 'prose'}], deployments.map(modelCells))]);
+                    labelledTable('Models', ['Model', ...figures, 'State', {name: 'Status', kind: 'prose'}], modelRows(this.status)),
+                    ...teamTable(this.status.teams)]);
     drawSharedGpus(this.status);
   }
 }

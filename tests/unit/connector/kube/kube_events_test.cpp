@@ -35,6 +35,15 @@ struct EventsRig {
                                      [this](const std::string& line) { warnings.push_back(line); }};
 };
 
+TEST_CASE("kube events: the rate of an object without recent Events is forgotten") {
+    EventsRig rig;
+    for (int i = 0; i < 100; ++i) rig.record("Reason" + std::to_string(i), 1);
+    rig.record("Scaled", 1000);
+    CHECK(rig.events->remembered() == 101);
+    rig.record("Scaled", 2000);
+    CHECK(rig.events->remembered() == 1);
+}
+
 TEST_CASE("kube events: each reason has a rate limit, and the next Event counts what was left out") {
     EventsRig rig;
     for (int i = 0; i < 30; ++i) rig.record("Scaled", 1);

@@ -1,68 +1,12 @@
-#include "app/serve/model_review.hpp"
-
 #include <doctest/doctest.h>
 
-#include <algorithm>
-#include <iterator>
+#include <array>
 
-#include "app/serve/deployment_changes.hpp"
+#include "unit/app/models/fake_platform.hpp"
 #include "wire/kube/pause_annotations.hpp"
 
 namespace dynaplan::app {
 namespace {
-
-using Annotations = std::map<std::string, std::string>;
-
-// A process that discovers models in a cluster that accepts every entry.
-struct FakePlatform {
-    explicit FakePlatform(const std::string& settings = "") { configure(settings); }
-
-    void configure(const std::string& settings) {
-        input.request.config =
-            "{" + settings + R"("environment": "kubernetes", "kubernetes.discover_namespaces": ["*"]})";
-        const LoadedDeployments file = load_deployments(input.request);
-        REQUIRE_MESSAGE(file.ok(), (file.ok() ? "" : file.problems.front()));
-        input.defaults = file.defaults.value();
-        input.listed = file.list;
-        input.home = "home";
-        input.check = [](LoadedConfig&) { return true; };
-    }
-    wire::ManagedWorkload& label(const std::string& name, const Annotations& own = {},
-                                 const std::string& name_space = "home") {
-        wire::ManagedWorkload workload{"Deployment", name_space, name, name_space + name,
-                                       std::to_string(10'000 + input.workloads.size())};
-        workload.has_engine = true;
-        workload.annotations = {{"dynaplan/ttft", "0.8s"}, {"dynaplan/itl", "40ms"}};
-        for (const auto& [field, value] : own) workload.annotations["dynaplan/" + field] = value;
-        return input.workloads.emplace_back(workload);
-    }
-    void review() {
-        outcome = models.review(input);
-        input.running.clear();
-        std::ranges::copy_if(outcome.list, std::back_inserter(input.running), is_discovered);
-    }
-    void restart() {
-        models =
-            ModelReview{wire::parse_accepted_workloads(wire::accepted_workloads_json(models.accepted()))};
-        input.running.clear();
-    }
-    [[nodiscard]] bool runs(const std::string& name) const {
-        return find_deployment(outcome.list, name) != nullptr;
-    }
-    const AppConfig& config(const std::string& name) {
-        REQUIRE_MESSAGE(runs(name), outcome.verdicts[name].message);
-        return find_deployment(outcome.list, name)->config;
-    }
-    void check_told(const std::string& name, const std::string& reason, const std::string& words) {
-        const ModelVerdict& verdict = outcome.verdicts[name];
-        CHECK(verdict.reason == reason);
-        CHECK_MESSAGE(verdict.message.find(words) != std::string::npos, verdict.message);
-    }
-
-    ModelReview models;
-    ModelReview::Input input{};
-    ModelReview::Outcome outcome;
-};
 
 TEST_CASE("labels: annotations override the defaults, and the token stays with the platform") {
     FakePlatform platform{R"("price": 2, "slo_attainment": 95, "scrape.token_file": "secret",)"};
@@ -73,7 +17,7 @@ TEST_CASE("labels: annotations override the defaults, and the token stays with t
                     {"advisory", "true"},
                     {"port", "9000"},
                     {"schedules", "[{name: day, cron: 0 9 * * *, duration_s: 600, min_endpoint: 25}]"}});
-    platform.review();
+    platform.settle();
     const AppConfig& config = platform.config("llama-3.1");
     CHECK(config.planner.ttft == Millis{800.0});
     CHECK(config.planner.slo_attainment == 95.0);
@@ -88,7 +32,7 @@ TEST_CASE("labels: annotations override the defaults, and the token stays with t
 TEST_CASE("labels: the team is told of a setting that has no effect") {
     FakePlatform platform;
     platform.label("chat", {{"min_endpoint", "0"}});
-    platform.review();
+    platform.settle();
     platform.check_told("chat", "Accepted", "1 replica stays");
 }
 
@@ -96,7 +40,7 @@ TEST_CASE("labels: a model cannot take the name of another model's files") {
     FakePlatform platform;
     platform.label("chat");
     platform.label("chat.ledger");
-    platform.review();
+    platform.settle();
     CHECK(platform.runs("chat"));
     platform.check_told("chat.ledger", "Refused", "cannot end in .ledger");
 }
@@ -110,13 +54,15 @@ TEST_CASE("labels: a model scales only with an engine, both targets and no other
     platform.label("web").has_engine = false;
     platform.label("half").annotations.erase("dynaplan/itl");
     platform.label("keda", {{"advisory", "false"}}).autoscaler = "ScaledObject keda";
-    platform.review();
+    platform.settle();
+    CHECK(platform.state("web") == "starting");
+    platform.wait(8);
     platform.check_told("web", "NoEngine", "does not scale");
     platform.check_told("half", "Measuring", "set dynaplan/itl.");
     platform.check_told("keda", "Advising", "ScaledObject keda");
     for (const char* name : {"web", "half", "keda"}) CHECK(platform.config(name).planner.advisory);
     platform.configure(R"("itl": 50,)");
-    platform.review();
+    platform.settle();
     CHECK_FALSE(platform.config("half").planner.advisory);
 }
 
@@ -128,14 +74,14 @@ TEST_CASE("labels: workloads join as roles and pools, but not across namespaces"
     platform.label("code", {{"pool", "main"}, {"price", "4"}});
     platform.label("spot", {{"model", "code"}, {"pool", "spot"}, {"price", "1"}, {"max_replicas", "2"}});
     platform.label("code", {{"pool", "far"}}, "other");
-    platform.review();
+    platform.settle();
     CHECK(platform.config("big").planner.minimum(Role::prefill) == Replicas{3});
     CHECK(platform.config("big").planner.minimum(Role::decode) == Replicas{1});
     CHECK(platform.config("big").price.of(Role::prefill) == 5.0);
     CHECK(platform.config("other_code").pools.size() == 1);
     platform.label("stray", {{"model", "code"}});
-    platform.input.workloads.erase(platform.input.workloads.begin());
-    platform.review();
+    platform.workloads.erase(platform.workloads.begin());
+    platform.settle();
     CHECK(platform.config("code").pools.size() == 2);
     platform.check_told("code", "Refused", "give each its own");
     CHECK_FALSE(platform.runs("big"));  // it must not go on scaling the workload that lost its label
@@ -164,13 +110,13 @@ TEST_CASE("labels: a wrong annotation keeps the last accepted ones, also after a
         FakePlatform platform{R"("max_gpu_budget": 8,)"};
         platform.label("chat");
         platform.label("code");
-        platform.review();
-        platform.input.workloads[0].annotations[one[0]] = one[1];
-        platform.review();
+        platform.settle();
+        platform.workloads[0].annotations[one[0]] = one[1];
+        platform.settle();
         platform.check_told("chat", "Refused", one[2]);
         platform.restart();
-        platform.input.workloads[0].autoscaler = "HorizontalPodAutoscaler chat";
-        platform.review();
+        platform.workloads[0].autoscaler = "HorizontalPodAutoscaler chat";
+        platform.settle();
         CHECK(platform.config("chat").planner.ttft == Millis{800.0});
         CHECK(platform.config("chat").planner.advisory);
         platform.check_told("code", "Accepted", "scales the model code");
@@ -180,18 +126,18 @@ TEST_CASE("labels: a wrong annotation keeps the last accepted ones, also after a
 TEST_CASE("labels: a minimum that a rollback removes stays through later updates, until it is set again") {
     FakePlatform platform;
     wire::ManagedWorkload& chat = platform.label("chat", {{"min_endpoint", "4"}});
-    platform.review();
+    platform.settle();
     chat.annotations.erase("dynaplan/min_endpoint");
     for (const char* edited : {"", "later"}) {
         chat.template_digest += "changed";
         chat.template_edited = edited;
         platform.restart();
-        platform.review();
+        platform.settle();
         platform.check_told("chat", "Accepted", "min_endpoint 4");
         CHECK(platform.config("chat").planner.minimum(Role::decode) == Replicas{4});
     }
     chat.annotations["dynaplan/min_endpoint"] = "2";
-    platform.review();
+    platform.settle();
     platform.check_told("chat", "Accepted", "min_endpoint 2");
 }
 
@@ -201,22 +147,22 @@ TEST_CASE("labels: the file wins") {
     platform.label("chat");
     platform.label("own");
     platform.label("chat", {}, "other");
-    platform.review();
-    platform.check_told("home/Deployment/chat", "Listed", "as own");
-    platform.check_told("own", "Refused", "already uses this name");
-    CHECK(platform.outcome.list.size() == 2);
+    platform.settle();
+    CHECK(platform.listed.at("home/Deployment/chat") == "own");
+    platform.check_told("home/own", "Refused", "already uses this name");
+    CHECK(platform.running() == 2);
     CHECK(platform.config("own").planner.ttft == Millis{500.0});
 }
 
 TEST_CASE("labels: a thousand older workloads displace no model, and leave room for other namespaces") {
     FakePlatform platform{R"("kubernetes.max_models": 4, "kubernetes.max_models_per_namespace": 3,)"};
     platform.label("chat");
-    platform.review();
+    platform.settle();
     for (int i = 0; i < 1000; ++i) platform.label("m" + std::to_string(i)).created = "0";
     platform.label("a", {}, "other");
     platform.label("b", {}, "other");
-    platform.review();
-    CHECK(platform.outcome.list.size() == 4);
+    platform.settle();
+    CHECK(platform.running() == 4);
     CHECK((platform.runs("chat") && platform.runs("other_a")));
     platform.check_told("m999", "Refused", "limit of 3 models");
     platform.check_told("other_b", "Refused", "limit of 4 models");
@@ -225,21 +171,66 @@ TEST_CASE("labels: a thousand older workloads displace no model, and leave room 
 TEST_CASE("labels: an outage stops no model and forgets no annotation") {
     FakePlatform platform;
     platform.label("chat");
-    platform.review();
+    platform.settle();
     platform.configure(R"("scrape.interval_s": 2,)");
-    platform.input.check = [](LoadedConfig& entry) {
-        entry.problems.emplace_back("no answer");
-        return false;
-    };
-    platform.review();
-    CHECK((platform.runs("chat") && platform.outcome.needs_retry));
+    platform.fails = [](ModelStep, const ModelVersion&) { return "no answer"; };
+    platform.settle();
+    CHECK((platform.runs("chat") && is_due(platform.record("chat"), platform.now + Seconds{1.0})));
     platform.restart();
-    platform.input.workloads.clear();
+    platform.workloads.clear();
     for (const bool has_read_all : {false, true}) {
-        platform.input.has_read_all = has_read_all;
-        platform.review();
-        CHECK(platform.models.accepted().empty() == has_read_all);
+        platform.namespaces.unread = has_read_all ? std::set<std::string>{} : platform.namespaces.all;
+        platform.settle();
+        CHECK(platform.reader->accepted().empty() == has_read_all);
+        CHECK(platform.state("chat") == (has_read_all ? "removed" : "starting"));
     }
+}
+
+TEST_CASE("labels: a value that a rollback restores applies, and an empty one drops what it has removed") {
+    FakePlatform platform;
+    wire::ManagedWorkload& chat = platform.label("chat", {{"max_endpoint", "2"}});
+    platform.settle();
+    chat.annotations = {{"dynaplan/ttft", "0.8s"}, {"dynaplan/itl", "50ms"}};
+    chat.template_digest = "older";
+    platform.settle();
+    platform.check_told("chat", "Accepted", "itl 50 ms, max_endpoint 2");
+    platform.check_told("chat", "Accepted",
+                        R"(kubectl -n home annotate deployment/chat dynaplan/max_endpoint="")");
+    chat.annotations["dynaplan/max_endpoint"] = "";
+    for (int times = 0; times < 2; ++times) {
+        platform.settle();
+        CHECK(platform.record("chat").verdict.message ==
+              "Dynaplan scales the model chat with ttft 800 ms, itl 50 ms.");
+        chat.annotations.erase("dynaplan/max_endpoint");
+    }
+}
+
+TEST_CASE("labels: a minimum that a rollback removes gives way to a maximum that it restores") {
+    FakePlatform platform;
+    wire::ManagedWorkload& chat = platform.label("chat", {{"min_endpoint", "3"}, {"price", "2"}});
+    platform.settle();
+    chat.annotations = {{"dynaplan/ttft", "0.8s"}, {"dynaplan/itl", "50ms"}, {"dynaplan/max_endpoint", "1"}};
+    chat.template_digest = "older";
+    platform.settle();
+    platform.check_told("chat", "Accepted", "itl 50 ms, max_endpoint 1, price 2.");
+}
+
+TEST_CASE("labels: a setting in the wrong place and an owner are named") {
+    FakePlatform platform;
+    wire::ManagedWorkload& chat =
+        platform.workloads.emplace_back(wire::parse_managed_workload("Deployment", R"({
+        "metadata": {"name": "chat", "namespace": "home", "labels": {"dynaplan/managed": "true", "dynaplan/price": "2"},
+                     "annotations": {"dynaplan/ttft": "1s", "dynaplan/itl": "50ms"},
+                     "ownerReferences": [{"kind": "Secret", "name": "a"}, {"kind": "LLMInferenceService", "name": "b", "controller": true}]},
+        "spec": {"template": {"metadata": {"annotations": {"dynaplan/max_endpoint": "3", "dynaplan/ttft": "1s"}}}}})")
+                                            .value());
+    chat.has_engine = true;
+    CHECK(chat.misplaced.size() == 2);
+    platform.settle();
+    for (const char* words : {"dynaplan/max_endpoint on the pod template has no effect",
+                              "dynaplan/price as a label", "The LLMInferenceService b owns deployment/chat"})
+        platform.check_told("chat", "Accepted", words);
+    CHECK(platform.record("chat").verdict.is_warning);
 }
 
 TEST_CASE("labels: a model at the top level is refused, because it would not run") {

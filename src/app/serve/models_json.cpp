@@ -1,0 +1,109 @@
+#include "app/serve/models_json.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+
+#include <boost/algorithm/string/join.hpp>
+
+#include "wire/base/json_units.hpp"
+
+namespace dynaplan::app {
+namespace {
+
+constexpr std::size_t most_named = 20;
+
+struct Team {
+    std::int64_t models = 0;
+    double gpus = 0.0;
+    std::int64_t wanted_gpus = 0;
+    std::optional<double> cost_per_hour{};
+};
+
+std::string some_of(std::vector<std::string> names) {
+    const std::size_t count = names.size();
+    names.resize(std::min(count, most_named));
+    return boost::algorithm::join(names, ", ") +
+           (count > most_named ? " and " + std::to_string(count - most_named) + " more" : "");
+}
+
+}  // namespace
+
+void write_models(wire::JsonWriter& w, const ModelTable& table) {
+    w.member("models_listed", table.unread_namespaces().empty()).key("models").begin_array();
+    for (const auto& [name, record] : table.records()) {
+        const std::string& problem = problem_of(record);
+        w.begin_object().member("name", name).member("namespace", record.name_space);
+        w.member("source", to_string(record.source)).member("state", to_string(record.state));
+        w.member("message", record.verdict.message);
+        w.member_or_null("problem", problem.empty() ? std::nullopt : std::optional{problem});
+        w.member("since", std::round(seconds_of(record.since)));
+        w.member("scaling_stopped", record.scaling_stopped).end_object();
+    }
+    w.end_array();
+}
+
+void write_teams(wire::JsonWriter& w, const std::vector<std::unique_ptr<ServedDeployment>>& deployments,
+                 const ServeBudget& budget) {
+    std::map<std::string, Team> teams;
+    for (const auto& deployment : deployments) {
+        Team& team = teams[budget_namespace(*deployment)];
+        const usage::Rates rates = deployment->meter().rates().value_or(usage::Rates{});
+        ++team.models;
+        team.gpus += rates.gpus;
+        if (rates.cost_per_hour) team.cost_per_hour = team.cost_per_hour.value_or(0.0) + *rates.cost_per_hour;
+        if (const auto seat = budget.seat_of(deployment->name()))
+            team.wanted_gpus += budget.shared().wanted(*seat).value_or(Gpus{0}).count();
+    }
+    w.key("teams").begin_array();
+    for (const auto& [name, team] : teams) {
+        const budget::Quota quota =
+            budget::quota_of(budget.shared().arbiter().config().quotas.namespaces, name);
+        w.begin_object().member("namespace", name).member("models", team.models).member("gpus", team.gpus);
+        w.member("wanted_gpus", team.wanted_gpus).member_or_null("gpu_limit", wire::count_of(quota.most));
+        w.member_or_null("cost_per_hour", team.cost_per_hour).end_object();
+    }
+    w.end_array();
+}
+
+std::vector<std::string> label_warnings(const ModelTable& table, const std::string& name) {
+    std::vector<std::string> lines;
+    if (const ModelRecord* record = table.find(name)) {
+        if (record->verdict.in_status) lines.push_back(record->verdict.message);
+        return lines;
+    }
+    for (const std::string& name_space : table.unread_namespaces())
+        lines.push_back("the workloads of the namespace " + name_space + " have not been listed yet");
+    std::size_t refused = 0;
+    for (const auto& [model, record] : table.records()) {
+        if (record.verdict.in_status && !record.running && !record.removal && ++refused <= most_named)
+            lines.push_back(model + ": " + record.verdict.message);
+    }
+    if (refused > most_named)
+        lines.push_back(std::to_string(refused) + " labelled models are refused in all; see their Events");
+    return lines;
+}
+
+Unreached unreached_models(const ModelTable& table) {
+    std::vector<std::string> starting;
+    std::vector<std::string> refused;
+    for (const auto& [name, record] : table.records()) {
+        if (!record.running && !record.removal)
+            (record.state == ModelState::refused ? refused : starting).push_back(name);
+    }
+    std::vector<std::string> errors;
+    if (const auto& unread = table.unread_namespaces(); !unread.empty())
+        errors.push_back("the workloads of these namespaces have not been listed: " +
+                         some_of({unread.begin(), unread.end()}));
+    if (!starting.empty()) errors.push_back("these models have not started: " + some_of(starting));
+    Unreached unreached;
+    if (!errors.empty())
+        unreached.error = boost::algorithm::join(errors, "; ") +
+                          "; run the command again, or use the annotation dynaplan/pause on their workloads";
+    if (!refused.empty())
+        unreached.warning =
+            "this does not apply to the refused models, which are not scaled now: " + some_of(refused);
+    return unreached;
+}
+
+}  // namespace dynaplan::app
