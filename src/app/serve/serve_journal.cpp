@@ -193,7 +193,7 @@ Result<std::unique_ptr<observe::JournalFolder>> open_journal(
     options.segment_age = c.segment_age;
     options.compress = c.compress;
     options.kept_bytes = static_cast<std::uint64_t>(c.kept_mb) << mb;
-    // Several deployments report less each, and a buffer becomes memory in its first lap.
+    // Several deployments report less each, and a disk that hangs fills all their buffers.
     constexpr std::size_t buffer_least = std::size_t{256} << 10U;
     if (loaded.share) {
         options.wait_for_first_segment = false;  // other deployments may be running

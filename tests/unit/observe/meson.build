@@ -1,6 +1,6 @@
 observe_test_units = custom_target(command: unify, output: units.format('observe_test').split(),
   input: files('journal/journal_folder_test.cpp', 'journal/journal_trouble_test.cpp', 'journal/newest_checkpoint_test.cpp',
-    'report_page_test.cpp'))
+    'journal/byte_ring_test.cpp', 'report_page_test.cpp'))
 observe_test = executable('observe_test', observe_test_units,
   include_directories: include_directories('../..'), dependencies: [observe_dep, test_dep])
 test('observe', observe_test, suite: 'unit', timeout: 60)

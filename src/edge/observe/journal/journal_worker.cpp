@@ -39,8 +39,7 @@ JournalWorker::~JournalWorker() {
 }
 
 bool JournalWorker::offer(std::string_view record) {
-    if (ring_.write_available() < record.size()) return false;
-    ring_.push(record.data(), record.size());
+    if (!ring_.push(record)) return false;
     offered_ += record.size();
     if (offered_ >= wake_at_) {
         wake_at_ = offered_ + options_.sync_bytes;
@@ -57,7 +56,7 @@ bool JournalWorker::offer(std::unique_ptr<JournalMark> mark) {
     return true;
 }
 
-bool JournalWorker::half_empty() const { return ring_.write_available() >= options_.buffer_bytes / 2; }
+bool JournalWorker::half_empty() const { return ring_.filled() <= options_.buffer_bytes / 2; }
 
 void JournalWorker::wake() {
     if (woken_.exchange(true)) return;
@@ -130,7 +129,7 @@ bool JournalWorker::reach(std::unique_ptr<JournalMark> mark) {
 bool JournalWorker::drain() {
     for (;;) {
         // In this order: a mark stands before the records that follow it.
-        std::size_t available = ring_.read_available();
+        std::size_t available = ring_.filled();
         JournalMark* mark = marks_.read_available() > 0 ? marks_.front() : nullptr;
         if (mark != nullptr)
             available = static_cast<std::size_t>(std::min<std::uint64_t>(available, mark->position - taken_));
@@ -141,8 +140,7 @@ bool JournalWorker::drain() {
             if (!reach(std::unique_ptr<JournalMark>{mark})) return false;
             continue;
         }
-        piece_.resize(std::min(available, piece_bytes));
-        piece_.resize(ring_.pop(piece_.data(), piece_.size()));
+        ring_.pop(std::min(available, piece_bytes), piece_);
         taken_ += piece_.size();
         compressed_.clear();
         if (options_.compress) compressor_.append(compressed_, piece_);

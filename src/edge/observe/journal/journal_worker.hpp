@@ -21,6 +21,7 @@
 
 #include <boost/lockfree/spsc_queue.hpp>
 
+#include "observe/journal/byte_ring.hpp"
 #include "observe/journal/segment_writer.hpp"
 #include "port/worker_pool.hpp"
 #include "wire/journal/journal_blocks.hpp"
@@ -82,7 +83,7 @@ private:
     JournalWorkerOptions options_;
     SegmentWriter writer_;         // the worker's
     port::FileDescriptor folder_;  // carries the lock, given back when the worker has ended
-    boost::lockfree::spsc_queue<char> ring_;
+    ByteRing ring_;
     boost::lockfree::spsc_queue<JournalMark*> marks_;
     std::uint64_t offered_ = 0;  // the producer's
     std::uint64_t wake_at_ = 0;
