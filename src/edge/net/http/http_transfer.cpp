@@ -21,6 +21,9 @@ constexpr std::size_t refusal_max = std::size_t{64} << 10U;
 // libcurl reads once per wake-up. This takes most metrics pages at once. Freeing 64 KiB or more is slow in
 // glibc.
 constexpr long receive_buffer_bytes = 60'000;
+// A stream keeps its buffers for minutes, and a planner has two for each model. libcurl allows no less for
+// sending.
+constexpr long stream_buffer_bytes = 16'384;
 // A Content-Length reserves no more than this.
 constexpr curl_off_t reserved_max = 1'000'000;
 
@@ -140,7 +143,8 @@ void Transfer::set_request(const ClientRequest& request) {
 
 void Transfer::set_callbacks() {
     set(CURLOPT_ERRORBUFFER, detail_.data());
-    set(CURLOPT_BUFFERSIZE, receive_buffer_bytes);
+    set(CURLOPT_BUFFERSIZE, stream_ ? stream_buffer_bytes : receive_buffer_bytes);
+    if (stream_) set(CURLOPT_UPLOAD_BUFFERSIZE, stream_buffer_bytes);
     for (const CURLoption data : {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_PREREQDATA,
                                   CURLOPT_OPENSOCKETDATA, CURLOPT_RESOLVER_START_DATA})
         set(data, this);

@@ -6,7 +6,12 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/ssl/context.hpp>
 #include <cerrno>
+#include <map>
+#include <mutex>
 #include <system_error>
+#include <vector>
+
+#include "port/posix_disk.hpp"
 
 namespace dynaplan::net {
 
@@ -20,6 +25,8 @@ bool is_pem(std::string_view text) { return text.find("-----BEGIN ") != std::str
 bool copy_certificates(SSL_CTX* from, SSL_CTX* to) {
     // Many servers close without a close_notify alert. HTTP's framing tells whether the response is complete.
     SSL_CTX_set_options(to, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    // An idle connection then holds no buffers.
+    SSL_CTX_set_mode(to, SSL_MODE_RELEASE_BUFFERS);
     // Not as the main store of `to`, to which libcurl may add authorities.
     X509_STORE* authorities = SSL_CTX_get_cert_store(from);
     if (SSL_CTX_set1_verify_cert_store(to, authorities) != 1 ||
@@ -32,9 +39,7 @@ bool copy_certificates(SSL_CTX* from, SSL_CTX* to) {
            SSL_CTX_use_cert_and_key(to, certificate, SSL_CTX_get0_privatekey(from), chain, 1) == 1;
 }
 
-}  // namespace
-
-Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) {
+Result<std::shared_ptr<TlsContext>> load_tls_context(const TlsOptions& options) {
     const auto loaded = std::make_shared<ssl::context>(ssl::context::tls_client);
     ssl::context& context = *loaded;
     boost::system::error_code error;
@@ -79,6 +84,34 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) 
         return failure("TLS client key: does not belong to the client certificate");
     return std::make_shared<TlsContext>(
         [loaded](void* to) { return copy_certificates(loaded->native_handle(), static_cast<SSL_CTX*>(to)); });
+}
+
+// With the content of the files, which may be rotated.
+std::vector<std::string> certificates_of(const TlsOptions& options) {
+    constexpr std::uint64_t file_bytes_max = std::uint64_t{16} << 20U;
+    std::vector<std::string> certificates;
+    for (const std::string& given :
+         {options.certificate_authority, options.client_certificate, options.client_key}) {
+        certificates.push_back(given);
+        if (!is_pem(given)) (void)port::read_file(given, file_bytes_max, certificates.emplace_back());
+    }
+    return certificates;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options) {
+    static std::mutex mutex;
+    static std::map<std::vector<std::string>, std::weak_ptr<TlsContext>> in_use;
+    const std::vector<std::string> certificates = certificates_of(options);
+    std::unique_lock lock{mutex};
+    std::erase_if(in_use, [](const auto& entry) { return entry.second.expired(); });
+    if (auto shared = in_use[certificates].lock()) return shared;
+    lock.unlock();  // the loop must not wait for another thread's disk
+    auto loaded = load_tls_context(options);
+    lock.lock();
+    if (loaded) in_use[certificates] = *loaded;
+    return loaded;
 }
 
 }  // namespace dynaplan::net

@@ -22,7 +22,8 @@ struct TlsOptions {
 
 // Copies the certificates into the SSL_CTX of a new connection. Returns whether that succeeded.
 using TlsContext = std::function<bool(void* ssl_context)>;
-// Fails, with the setting at fault, when a certificate cannot be used.
+// Fails, with the setting at fault, when a certificate cannot be used. Callers with the same
+// certificates share one context. Any thread.
 Result<std::shared_ptr<TlsContext>> make_tls_context(const TlsOptions& options);
 
 }  // namespace dynaplan::net

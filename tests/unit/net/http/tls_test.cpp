@@ -7,6 +7,7 @@
 #include "net/http/http_client.hpp"
 #include "net/http/identity.hpp"
 #include "net/http/loopback.hpp"
+#include "support/temp_folder.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::net;
@@ -144,6 +145,22 @@ TEST_CASE("TLS: a client key of another type than its certificate is refused") {
     const auto context = make_tls_context({"", mine.certificate, text_of(pem)});
     REQUIRE(!context);
     CHECK(context.error().message == "TLS client key: does not belong to the client certificate");
+}
+
+TEST_CASE("TLS: clients share their certificates until a file is rotated") {
+    asio::io_context loop;
+    const Identity rotated = make_identity("DNS:localhost");
+    TlsServer server{loop, rotated};
+    const std::string url = "https://localhost:" + server.port();
+    const support::TempFolder folder;
+    const TlsOptions options{folder / "ca.crt", "", ""};
+    support::write_bytes(options.certificate_authority, make_identity("DNS:localhost").certificate);
+    const auto first = make_tls_context(options);
+    REQUIRE(first);
+    CHECK(make_tls_context(options).value_or(nullptr) == *first);
+    CHECK(!ask(loop, url, options));
+    support::write_bytes(options.certificate_authority, rotated.certificate);
+    CHECK(ask(loop, url, options));
 }
 
 TEST_CASE("TLS: a server name replaces the host in the check of the certificate") {
