@@ -23,15 +23,18 @@ namespace {
 // A dashboard shows between one and two of these.
 constexpr Seconds window{2.0 * 3600.0};
 constexpr report::EngineDetail engines{.engines_most = RunPictures::engines_most, .buckets_most = 32};
-// Its lines take 3 MB within two hours, so the reports of more than 8 deployments are coarser.
-report::Detail of_report(const LoadedConfig& loaded) {
-    const auto among = static_cast<std::size_t>(loaded.share ? loaded.share->among : 1);
-    return {.buckets_most = std::clamp<std::size_t>(8192 / among, 128, 1024), .engines = engines};
+// A bucket in each of a picture's lines takes about 3 kB. So the pictures of many deployments are coarser.
+std::size_t bucket_share(const LoadedConfig& loaded) {
+    constexpr std::size_t of_process = 8192;
+    return of_process / static_cast<std::size_t>(loaded.share ? loaded.share->among : 1);
 }
-// Some 40 lines of so many buckets, twice: 4 MB, or 1 MB for each of several deployments, of which a process
-// may have a hundred.
+report::Detail of_report(const LoadedConfig& loaded) {
+    return {.buckets_most = std::clamp<std::size_t>(bucket_share(loaded), 64, 1024), .engines = engines};
+}
+// It keeps its lines twice.
 report::Detail of_dashboard(const LoadedConfig& loaded) {
-    return {.buckets_most = loaded.share ? 128U : 512U, .engines = engines};
+    const std::size_t buckets = loaded.share ? std::clamp<std::size_t>(bucket_share(loaded), 32, 128) : 512;
+    return {.buckets_most = buckets, .engines = engines};
 }
 
 report::RunSettings settings_of(const LoadedConfig& loaded) {
