@@ -140,14 +140,11 @@ public:
 
     [[nodiscard]] PathList markers() const { return entries_of(markers_); }
 
-    // A model that has stored nothing needs no marker. Also ends the wait that another process has begun.
+    // A planner that has stored nothing needs no markers. Also ends the wait that another process has begun.
     Result<void> note_known(const std::string& name) {
         if (auto ended = delete_files({marker(name, removed_state)}); !ended) return ended;
-        const auto has_folder = [&name](const fs::path& root) {
-            return type_of(root / name) == fs::file_type::directory;
-        };
-        const bool stored = (places_.journal_dir && has_folder(*places_.journal_dir)) ||
-                            has_folder(places_.decisions_dir) || has_folder(places_.reports_dir);
+        std::error_code error;
+        const bool stored = fs::is_directory(markers_.parent_path(), error);
         return stored ? write_marker(marker(name, known_state)) : Result<void>{};
     }
 
