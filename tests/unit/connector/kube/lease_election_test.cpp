@@ -353,8 +353,10 @@ TEST_CASE_FIXTURE(ManyLeases,
                   "many leases: a takeover after a crash needs at most the duration and a period") {
     run_until_renewed();
     a.paused = true;
-    run(38.5);
+    run(22);  // the duration less a period
     CHECK(led(b) == 0);
+    run(16.5);
+    CHECK_FALSE(b.elections[0].leads(now));
     run(17.5);
     CHECK(led(b) == count);
 }
