@@ -7,7 +7,7 @@ connector_test_units = custom_target(command: unify, output: units.format('conne
   input: [store_conformance_src, files('conformance/store_rows.cpp', 'etcd/etcd_page_test.cpp', 'file/decisions_page_test.cpp',
     'file/file_process_test.cpp', 'file/file_store_test.cpp', 'file/file_store_thread_test.cpp', 'global/global_store_test.cpp',
     'global/graph_book_test.cpp', 'kube/autoscaler_check_test.cpp',
-    'kube/kube_fleet_test.cpp', 'kube/kube_graphs_test.cpp', 'kube/lease_election_test.cpp',
+    'kube/kube_fleet_test.cpp', 'kube/kube_graphs_test.cpp', 'kube/lease_election_test.cpp', 'kube/lease_history_test.cpp',
     'kube/kube_events_test.cpp', 'kube/model_watch_test.cpp', 'decision_pools_test.cpp')])
 connector_test = executable('connector_test', connector_test_units,
   include_directories: [include_directories('..', '../..'), store_conformance_inc],

@@ -12,6 +12,8 @@ namespace dynaplan::connector {
 namespace {
 
 constexpr double leading_share = 2.0 / 3.0;  // of the duration
+// For a leader to find that its Leases were deleted, and for this process to see them return.
+constexpr Seconds peer_search_time{5.0};
 
 }  // namespace
 
@@ -34,7 +36,16 @@ Seconds LeaseElection::duration() const {
 TimePoint LeaseElection::due() const {
     const bool may_be_free =
         candidate_ && !other_holder().empty() && seen_releases_ != options_.group->releases();
-    return may_be_free ? TimePoint{} : due_;
+    const bool may_be_deleted = lead_until_ && seen_deletions_ != options_.group->deletions();
+    return may_be_free || may_be_deleted ? TimePoint{} : due_;
+}
+
+std::optional<TimePoint> LeaseElection::free_at(TimePoint now) const {
+    if (free_at_ || !absent_since_) return free_at_;
+    const Seconds renewal_time = period() + retry_period();
+    // With a given duration, the renewals are not evenly spaced.
+    const bool alone = options_.may_extend && !options_.group->has_peer(now);
+    return *absent_since_ + (alone ? std::min(renewal_time, peer_search_time) : renewal_time);
 }
 
 void LeaseElection::set_candidate(bool candidate) {
@@ -53,12 +64,16 @@ bool LeaseElection::should_write(TimePoint now) const {
     if (names_us() || leads(now)) return true;
     // Overwriting an unreadable decision could reuse its id.
     const bool readable = !lease_ || lease_->decision_problem.empty();
-    return candidate_ && readable && free_at_ && now >= *free_at_;
+    const std::optional<TimePoint> free = free_at(now);
+    return candidate_ && readable && free && now >= *free;
 }
 
 std::optional<wire::KubeCall> LeaseElection::poll(TimePoint now, std::int64_t wall_ms) {
     if (!leads(now)) step_down();
-    if (request_ || now < due()) return std::nullopt;
+    // The wait for a new Lease can end early, when the other planner is gone.
+    const bool may_create = !free_at_ && should_write(now);
+    if (request_ || (now < due() && !may_create)) return std::nullopt;
+    seen_deletions_ = options_.group->deletions();
     seen_releases_ = options_.group->releases();
     request_ = Request{now, should_write(now), publishing(), duration()};
     if (!request_->writes) return get_lease(options_.address);
@@ -112,6 +127,7 @@ void LeaseElection::observe(TimePoint now, LeaseRecord lease) {
     }
     remember(lease.decision);
     lease_ = std::move(lease);
+    *held_until_ = other_holder().empty() ? TimePoint{} : free_at_.value_or(now);
     up_to_date_ = true;
     if (!names_us()) {
         step_down();
@@ -126,8 +142,9 @@ void LeaseElection::observe_absence(TimePoint now) {
     const Seconds renewal_time = period() + retry_period();
     if (lease_) {
         free_at_ = now + std::max(lease_->duration.value_or(duration()), renewal_time);
-    } else if (!free_at_) {
-        free_at_ = now + renewal_time;
+        if (leads(now)) options_.group->note_deletion(now);
+    } else if (!absent_since_) {
+        absent_since_ = now;
     }
     lease_.reset();
     up_to_date_ = true;
@@ -142,7 +159,16 @@ void LeaseElection::written(TimePoint now, const Request& request) {
     }
     if (request.publishes) pending_.reset();
     const bool must_release = !candidate_ && names_us();
-    due_ = publishing() || must_release ? now : request.sent_at + period();
+    due_ = publishing() || must_release ? now : next_renewal(request.sent_at);
+}
+
+// A write out of turn, such as a decision, keeps the slot, so that the group's renewals stay evenly spaced.
+TimePoint LeaseElection::next_renewal(TimePoint sent_at) {
+    const TimePoint latest = sent_at + period();
+    if (!options_.may_extend || !lead_until_) return latest;
+    if (renewal_slot_ <= sent_at)
+        renewal_slot_ = options_.group->reserve_renewal(sent_at + retry_period(), latest);
+    return std::min(renewal_slot_, latest);
 }
 
 void LeaseElection::read(TimePoint now) {
@@ -156,10 +182,10 @@ void LeaseElection::read(TimePoint now) {
 
 TimePoint LeaseElection::next_read(TimePoint now) {
     TimePoint latest = now + period();
-    if (free_at_ && *free_at_ > now) {
+    if (const std::optional<TimePoint> free = free_at(now); free && *free > now) {
         // A takeover that rests on an old read would mostly fail.
-        const TimePoint last_read = *free_at_ - retry_period();
-        latest = std::min(latest, last_read > now ? last_read : *free_at_);
+        const TimePoint last_read = *free - retry_period();
+        latest = std::min(latest, last_read > now ? last_read : *free);
     }
     if (!candidate_ || other_holder().empty()) return latest;
     return options_.group->reserve_read(now + retry_period(), latest);

@@ -7,6 +7,10 @@
 //   duration after it saw that write. Each uses its own monotonic clock.
 //
 // The more Leases a process has, the more rarely it renews and reads each.
+//
+// A missing Lease may have been deleted under a leader, who gets time to create it again. That leader shows
+// within seconds as the holder of other Leases: they either still exist, or its next renewal finds one
+// missing and it creates them all. Only then does the wait cover a whole round of renewals.
 #pragma once
 
 #include <cstdint>
@@ -80,6 +84,8 @@ private:
     [[nodiscard]] Seconds period() const;
     [[nodiscard]] Seconds duration() const;
     [[nodiscard]] TimePoint due() const;
+    [[nodiscard]] std::optional<TimePoint> free_at(TimePoint now) const;
+    [[nodiscard]] TimePoint next_renewal(TimePoint sent_at);
     [[nodiscard]] TimePoint next_read(TimePoint now);
     [[nodiscard]] bool names_us() const { return lease_ && lease_->holder == options_.identity; }
     [[nodiscard]] bool should_write(TimePoint now) const;
@@ -93,13 +99,17 @@ private:
     Options options_;
     bool candidate_ = false;
     bool has_answer_ = false;
-    std::optional<LeaseRecord> lease_;     // as last seen; empty if there was none
-    bool up_to_date_ = false;              // false: read before the next write
-    std::optional<TimePoint> free_at_;     // when this process may take the Lease
+    std::optional<LeaseRecord> lease_;  // as last seen; empty if there was none
+    bool up_to_date_ = false;           // false: read before the next write
+    std::optional<TimePoint> free_at_;  // when this process may take the Lease; empty until it has seen one
+    std::optional<TimePoint> absent_since_;  // when it first found none
+    std::shared_ptr<TimePoint> held_until_ = options_.group->track_holder();
+    TimePoint renewal_slot_{};
     std::optional<TimePoint> lead_until_;  // set during a term
     std::uint64_t term_ = 0;
     TimePoint due_{};
-    std::uint64_t seen_releases_ = 0;  // of the group, at the last request
+    std::uint64_t seen_releases_ = 0;   // of the group, at the last request
+    std::uint64_t seen_deletions_ = 0;  // likewise
     std::optional<Request> request_;
     std::optional<port::DecisionRecord> newest_;
     std::optional<port::DecisionRecord> pending_;

@@ -5,14 +5,13 @@
 #include <array>
 #include <memory>
 #include <random>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
-
-#include "connector/kube/lease_history.hpp"
 
 namespace dynaplan::connector {
 namespace {
@@ -401,6 +400,46 @@ TEST_CASE_FIXTURE(ManyLeases, "many leases: a new process leaves the leader time
     CHECK(a.elections[0].term() == 1);
 }
 
+TEST_CASE_FIXTURE(ManyLeases, "many leases: a process that finds no other holder creates all within 5 s") {
+    servers = {};
+    a = LeaseProcess{"a", count};
+    b.paused = true;
+    run(4.75);
+    CHECK(led(a) == 0);
+    run(0.5);
+    CHECK(led(a) == count);
+}
+
+TEST_CASE("many leases: a new process takes none of the deleted ones from a leader") {
+    for (const int deleted : {1, 20, ManyLeases::count - 1, ManyLeases::count}) {
+        for (const double wait_s : {0.0, 3.25, 9.5}) {
+            CAPTURE(deleted);
+            CAPTURE(wait_s);
+            ManyLeases leases;
+            // Decisions renew all Leases at once, which must leave no long pause between renewals.
+            for (LeaseElection& election : leases.a.elections) election.publish(decision_with(1));
+            leases.run(step_s + wait_s);
+            for (Server& server : std::span{leases.servers}.first(static_cast<std::size_t>(deleted)))
+                server.lease.clear();
+            leases.b = LeaseProcess{"b", ManyLeases::count};
+            leases.run(20);
+            CHECK(leases.led(leases.a) == ManyLeases::count);
+        }
+    }
+}
+
+TEST_CASE_FIXTURE(ManyLeases,
+                  "many leases: a missing one waits for a whole round while others have a holder") {
+    a.paused = true;  // as a leader of an earlier release, whose renewals come in bursts
+    servers[0].lease.clear();
+    b = LeaseProcess{"b", count};
+    a.elections[0].set_candidate(false);
+    run(17);
+    CHECK(led(b) == 0);
+    run(1.5);
+    CHECK(b.elections[0].leads(now));
+}
+
 // A replica whose messages are delayed or lost, and that is paused at random points.
 struct UnreliableReplica : Replica {
     using Replica::Replica;
@@ -445,22 +484,6 @@ TEST_CASE("lease: pauses and lost messages never give two leaders or reuse an id
         CHECK(confirmed > 10);
         CHECK(server.lease["spec"]["leaseTransitions"].get<int>() > 0);
     }
-}
-
-TEST_CASE("lease: the history keeps its records and continues from the higher id") {
-    port::StoredState file = with_decision({}, decision_with(3));
-    CHECK(with_decision(file, decision_with(2)) == file);
-    const port::StoredState ended = with_decision(file, decision_with(3, DecisionState::acknowledged));
-    CHECK(ended.acknowledged == 3);
-    CHECK(with_decision(ended, decision_with(3)) == ended);
-
-    const port::StoredState wanted = with_decision(ended, decision_with(9));
-    REQUIRE(port::apply(catch_up(file, wanted), file));
-    CHECK(file.records.size() == 2);
-    CHECK(file.records == wanted.records);
-    CHECK(file.current == 9);
-    CHECK(file.decode == Replicas{11});
-    CHECK(catch_up(file, wanted).put.empty());
 }
 
 }  // namespace
