@@ -197,7 +197,11 @@ class ClusterCase(unittest.TestCase):
         return path
 
     def audit(self) -> list[dict]:
-        return self.cluster.audit(self.namespace)
+        """Without the refused lists of optional kinds that the chart's Role leaves out, because they are not installed."""
+        served = {group["name"] for group in self.api.request("GET", "/apis")["groups"]}
+        absent = {"leaderworkerset.x-k8s.io", "keda.sh"} - served
+        return [event for event in self.cluster.audit(self.namespace)
+                if event["responseStatus"]["code"] != 403 or event.get("objectRef", {}).get("apiGroup") not in absent]
 
     def run_tool(self, *command, check: bool = True) -> subprocess.CompletedProcess:
         """Runs kubectl, helm or a shell as the administrator, in the repository's root and the test's namespace."""
