@@ -30,7 +30,9 @@ OF_THE_PROCESS = {"DynaplanDown", "DynaplanConfigInvalid"}  # alerts without a d
 
 def listed() -> dict[str, set[str]]:
     page = (ROOT / "proto" / "metrics.md").read_text()
-    return {name: set(re.findall(r"`(\w+)`", labels)) for name, labels in re.findall(r"^\| `(dyna\w+)` \| \w+ \| ([^|]*)\|", page, re.M)}
+    rows = re.findall(r"^\| `(dyna\w+)` \| \w+ \| ([^|]*)\|", page, re.M)
+    of_the_process = re.findall(r"^- `(dyna\w+)` \(\w+([^)]*)\)", page, re.M)
+    return {name: set(re.findall(r"`(\w+)`", labels)) for name, labels in rows + of_the_process}
 
 
 def alerts() -> dict[str, dict[str, str]]:
@@ -197,6 +199,25 @@ class Monitoring(LiveCase):
         series = [one for name, values in reloads.items()
                   for one in series_of("", {"dynaplan_config_last_reload_successful": values}, name)]
         self.check_rules(series, promql_expr_test=[firing_at("12m", "DynaplanConfigInvalid", "", instance="broken")])
+
+    def test_a_model_fires_once_if_it_stops_being_scaled_or_cannot_start(self) -> None:
+        def model(name: str, stopped: str, **states: str) -> list[dict]:
+            values = {f'dynaplan_model_state{{workload_namespace="team",state="{state}"}}': value for state, value in states.items()}
+            values['dynaplan_model_scaling_stopped{workload_namespace="team"}'] = stopped
+            return series_of(name, values) + series_of(name, values, "standby")
+
+        def firing(alert: str, *names: str) -> dict:
+            return {"expr": f'count by (deployment, workload_namespace) (ALERTS{{alertstate="firing",alertname="{alert}"}})',
+                    "eval_time": "20m",
+                    "exp_samples": [{"labels": f'{{deployment="{name}",workload_namespace="team"}}', "value": 1} for name in names]}
+
+        series = (model("unlabelled", "0x9 1x10", removed="_x10 1x10") + model("released", "0x20", removed="1x20")
+                  + model("relabelled", "1x15 0x4", removed="1x15 stale") + model("restarting", "0x17 1x2", failed="_x18 1x2")
+                  + model("broken", "1x20", failed="1x20") + model("refused", "0x20", refused="1x20")
+                  + model("alternating", "0x20", refused="1x9 stale", failed="_x10 1x10") + model("new", "0x20", refused="_x10 1x10")
+                  + model("repaired", "0x20", failed="1x17 stale", scaling="_x18 1x2") + model("measured", "0x20", measuring="1x20"))
+        self.check_rules(series, promql_expr_test=[firing("DynaplanModelScalingStopped", "unlabelled", "broken"),
+                                                   firing("DynaplanModelCannotStart", "refused", "alternating")])
 
     def test_a_ledger_fires_while_it_stays_degraded(self) -> None:
         ledgers = {"full": "0x3 1x8", "": "1x12", "written": "0x12", "repaired": "1x9 0x2", "brief": "0x9 1x2"}

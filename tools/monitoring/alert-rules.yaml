@@ -32,6 +32,22 @@ groups:
         annotations:
           summary: "{{ with $labels.deployment }}{{ . }}: {{ end }}The decision store is unavailable."
           description: "Decisions cannot be published. Check `store` in `{{ with $labels.deployment }}/deployments/{{ . }}{{ end }}/v1/state`."
+      # These two cover models that may not run, and so have no leader. Every replica knows them, and they fire once.
+      - alert: DynaplanModelScalingStopped
+        expr: "max by (job, deployment, workload_namespace) (dynaplan_model_scaling_stopped) == 1"
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ with $labels.deployment }}{{ . }}: {{ end }}The model was scaled, and no longer is."
+          description: "It keeps its replicas, whatever its load. The overview page has the cause. To release a model on purpose, set its label dynaplan/managed to false."
+      # The state is left out, so that a change between the two does not restart the wait.
+      - alert: DynaplanModelCannotStart
+        expr: "max by (job, deployment, workload_namespace) (dynaplan_model_state{state=~\"refused|failed\"}) == 1 unless on(job, deployment, workload_namespace) dynaplan_model_scaling_stopped == 1"
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ with $labels.deployment }}{{ . }}: {{ end }}The model is not scaled, because it was refused or has failed to start."
+          description: "The overview page has the cause and the remedy."
       - alert: DynaplanNotReady
         expr: "dynaplan_ready == 0 and on(job, instance, deployment) dynaplan_leader == 1"
         for: 10m
