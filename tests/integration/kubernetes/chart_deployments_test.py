@@ -37,7 +37,8 @@ class ChartDeployments(PodCase):
         self.helm("upgrade --install", entries, common, **values)
 
     def rights(self, namespace: str = "") -> set[str]:
-        (role,) = self.closing(self.cluster.api(namespace or self.namespace)).items("roles")
+        roles = self.closing(self.cluster.api(namespace or self.namespace)).items("roles")
+        (role,) = [role for role in roles if not role["metadata"]["name"].endswith(".discovery")]
         return {f"{verb} {rule['resources'][0]} {name}".strip()
                 for rule in role["rules"] for verb in rule["verbs"] for name in rule.get("resourceNames", [""])}
 

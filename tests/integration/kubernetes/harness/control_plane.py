@@ -59,7 +59,8 @@ class ControlPlane(contextlib.ExitStack):
                    "--audit-policy-file=audit.json", "--audit-log-path=audit.log")
         self.wait_for("/readyz")
         self.spawn("kube-controller-manager", "--kubeconfig=admin.conf", "--secure-port=0", "--leader-elect=false", "--kube-api-qps=200",
-                   "--kube-api-burst=400", "--controllers=deployment,replicaset,statefulset,endpointslice,resourcequota")
+                   "--kube-api-burst=400",
+                   "--controllers=deployment,replicaset,statefulset,endpointslice,resourcequota,clusterrole-aggregation")
 
     def start_scheduler(self) -> None:
         if "kube-scheduler" not in self.processes:

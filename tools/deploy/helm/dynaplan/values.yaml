@@ -1,10 +1,11 @@
-# If the values name no model, the planner scales the workloads of its namespace that have the label dynaplan/managed=true.
-# For other namespaces, set config.kubernetes.discover_namespaces. See docs/guides/teams.md.
+# Scales the workloads of the release's namespace that have the label dynaplan/managed=true.
+# To add other namespaces, set config.kubernetes.discover_namespaces. See docs/guides/teams.md.
+# null: yes, except in the cases that docs/guides/kubernetes.md lists under "Where labels apply".
+discoverOwnNamespace: null
 
 # The DynamoGraphDeployment to scale, in config.kubernetes.namespace or else the release's namespace.
-# To scale a Deployment or another workload, set config.kubernetes.decode_workload instead. See docs/guides/vllm.md.
-# For several workloads or components with different prices, list them in config.pools.
-# For several models, list them in config.deployments, each with its workloads, pools or kubernetes.graph.
+# A release with this value, or with config.kubernetes.decode_workload or config.pools, scales only that model.
+# For several models, or beside labelled ones, list them in config.deployments, each with its workloads, pools or kubernetes.graph.
 graph: ""
 
 # Replace "dynaplan" in the names of objects, or the whole name.
@@ -69,6 +70,12 @@ rbac:
   # Lets `dynaplan pause` annotate the workloads. This needs `patch` on them, which RBAC cannot limit to annotations.
   # Without it, that command keeps the pause in the Lease, and `kubectl annotate` still works.
   pause: true
+  # Lets the planner find labelled LeaderWorkerSets, and KEDA's ScaledObjects. null: if the kind is installed.
+  # You can grant only the rights that you hold, so a namespace's admin may have to set these to false.
+  leaderWorkerSets: null
+  scaledObjects: null
+  # Lets `helm upgrade` name the labelled workloads that it stops scaling. Set it to false if you may no longer list them.
+  lookupWorkloads: true
   extraRules: []
 
 metrics:
@@ -88,7 +95,7 @@ prometheusRule:
   enabled: false
   labels: {}
 
-# Beyond about 100 models, raise the memory limit to 1Gi or more.
+# The limit is meant for 250 models, the default of config.kubernetes.max_models. Raise them together.
 resources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 512Mi}

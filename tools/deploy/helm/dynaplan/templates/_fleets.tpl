@@ -44,6 +44,25 @@ A template can only return text, so these return JSON.
   {{- fail "set either graph, or config.kubernetes.decode_workload or prefill_workload, or a workload for each of config.pools, or config.deployments" -}}
 {{- end -}}
 
+{{- /* The planner's default mode, disagg, needs a workload for each role. */ -}}
+{{- $impliedMode := "" -}}
+{{- if and $workloads (not (regexMatch "(^| |--|=)mode[= ]" (join " " $root.Values.extraArgs))) -}}
+  {{- $roles := list -}}
+  {{- range list "prefill" "decode" -}}
+    {{- if get $settings (printf "kubernetes.%s_workload" .) }}{{ $roles = append $roles . }}{{ end -}}
+  {{- end -}}
+  {{- range $settings.pools -}}
+    {{- $roles = append $roles (eq (toString .role) "prefill" | ternary "prefill" "decode") -}}
+  {{- end -}}
+  {{- $roles = uniq $roles | sortAlpha | join " and " -}}
+  {{- $impliedMode = and (empty $settings.mode) (eq $roles "decode") | ternary "agg" "" -}}
+  {{- $mode := $settings.mode | default $impliedMode | default "disagg" -}}
+  {{- $needed := get (dict "agg" "decode" "disagg" "decode and prefill") $mode | default $mode -}}
+  {{- if ne $roles $needed -}}
+    {{- fail (printf "%smode %s needs workloads for %s, but there are workloads for %s; change mode or the workloads" $place $mode $needed $roles) -}}
+  {{- end -}}
+{{- end -}}
+
 {{- /* The first name is the planner's default. The Lease of pools is not named after a workload, so that it stays when they change. */ -}}
 {{- $suffix := has $settings.mode (list "prefill" "decode") | ternary (print "-" $settings.mode) "" -}}
 {{- $lease := print ($graph | default (first $workloads) | base) "-dynaplan" $suffix -}}
@@ -54,7 +73,7 @@ A template can only return text, so these return JSON.
 {{- end -}}
 
 {{- dict "name" $name "place" $place "settings" $settings "graph" $graph "workloads" $workloads "namesLease" $namesLease
-      "annotatesPause" (dig "pause" true $root.Values.rbac)
+      "impliedMode" $impliedMode "annotatesPause" (dig "pause" true $root.Values.rbac)
       "lease" (get $settings "kubernetes.lease_name" | default $lease | toString)
       "namespace" (include "dynaplan.targetNamespace" (list $root (get $settings "kubernetes.namespace"))) | toJson -}}
 {{- end }}
@@ -64,22 +83,6 @@ A template can only return text, so these return JSON.
 {{- $settings := include "dynaplan.settings" (list (.Values.config | default dict)) | fromJson -}}
 {{- $names := pick $settings "pools" "scrape.targets" "kubernetes.graph" "kubernetes.decode_workload" "kubernetes.prefill_workload" -}}
 {{- if or .Values.graph (values $names | compact) }}true{{ end -}}
-{{- end }}
-
-{{/* The namespaces in which labelled workloads become models. A release that names no model looks in its own. */}}
-{{- define "dynaplan.discoverNamespaces" -}}
-{{- $settings := include "dynaplan.settings" (list (.Values.config | default dict)) | fromJson -}}
-{{- $namespaces := get $settings "kubernetes.discover_namespaces" | default list | toStrings | uniq -}}
-{{- if and (has "*" $namespaces) (gt (len $namespaces) 1) -}}
-  {{- fail "config.kubernetes.discover_namespaces: list either namespaces, or only \"*\"" -}}
-{{- end -}}
-{{- if $settings.deployments -}}
-{{- else if not (include "dynaplan.namesModel" .) -}}
-  {{- $namespaces = $namespaces | default (list (include "dynaplan.targetNamespace" (list . (get $settings "kubernetes.namespace")))) -}}
-{{- else if $namespaces -}}
-  {{- fail "with config.kubernetes.discover_namespaces, move the graph, workloads, pools and scrape.targets to an entry of config.deployments" -}}
-{{- end -}}
-{{- toJson $namespaces -}}
 {{- end }}
 
 {{/* All fleets, in the order of config.deployments. */}}

@@ -91,6 +91,9 @@ annotations:
       {{- end -}}
     {{- end -}}
   {{- end -}}
+  {{- with .impliedMode -}}
+    {{- $_ := set $own "mode" . -}}
+  {{- end -}}
   {{- if .namesLease -}}
     {{- include "dynaplan.set" (list $own "kubernetes.lease_name" .lease) -}}
   {{- end -}}

@@ -1,8 +1,7 @@
 {{- /* RBAC cannot select by label, so these rules cover all workloads of a namespace. */}}
 {{- if .Values.rbac.create }}
 {{- $settings := include "dynaplan.settings" (list (.Values.config | default dict)) | fromJson }}
-{{- /* Releases of the same name may run in other namespaces. */}}
-{{- $name := printf "%s.%s.discovery" (include "dynaplan.name" .) .Release.Namespace }}
+{{- $name := include "dynaplan.discoveryRoleName" . }}
 {{- range $namespace := include "dynaplan.discoverNamespaces" . | fromJsonArray }}
 {{- $kind := "Role" }}
 {{- $metadata := include "dynaplan.metadata" (list $ (dict "name" $name "namespace" $namespace)) | fromYaml }}
@@ -10,13 +9,18 @@
 {{- $kind = "ClusterRole" }}
 {{- $metadata = omit $metadata "namespace" }}
 {{- end }}
+{{- $installed := include "dynaplan.installedGroups" (list $ $namespace) | fromJsonArray }}
+{{- $workloads := dict "deployments" "apps" "statefulsets" "apps" }}
+{{- if include "dynaplan.coversGroup" (list $ "leaderWorkerSets" "leaderworkerset.x-k8s.io" $installed) }}
+{{- $_ := set $workloads "leaderworkersets" "leaderworkerset.x-k8s.io" }}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}
 metadata:
   {{- toYaml $metadata | nindent 2 }}
 rules:
-  {{- range $resource, $group := dict "deployments" "apps" "statefulsets" "apps" "leaderworkersets" "leaderworkerset.x-k8s.io" }}
+  {{- range $resource, $group := $workloads }}
   - apiGroups: [{{ $group }}]
     resources: [{{ $resource }}]
     verbs: [get, list, watch{{ if dig "pause" true $.Values.rbac }}, patch{{ end }}]
@@ -27,9 +31,11 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list, watch]
+  {{- if include "dynaplan.coversGroup" (list $ "scaledObjects" "keda.sh" $installed) }}
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
     verbs: [list, watch]
+  {{- end }}
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch{{ if include "dynaplan.isTrue" (get $settings "kubernetes.pod_deletion_cost") }}, patch{{ end }}]
