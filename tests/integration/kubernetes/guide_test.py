@@ -20,12 +20,12 @@ HELM = ("Install with Helm", "Workers that publish on NATS", "Add a standby")
 REMOVE, PLAIN = "Remove the release", "Apply the plain manifests"
 CLIENT_SIDE, SERVER_SIDE = "kubectl apply", "Helm 4 and server-side apply"
 NEEDS_CONTAINER = "Check the planner"
-MODELS = "Scale several models"  # vllm_guide_test runs it.
+MODELS = "List models in the values"  # vllm_guide_test runs it.
 
 
 class Guide(PodCase):
     def run_sections(self, *titles: str, nats: str = "") -> None:
-        self.run_tool("env", f"NAMESPACE={self.namespace}", "NAME=my-graph", "REGISTRY=registry.invalid", f"NATS_SERVER={nats}",
+        self.run_tool("env", f"NAMESPACE={self.namespace}", "REGISTRY=registry.invalid", f"NATS_SERVER={nats}",
                       "sh", "-euc", "".join(SCRIPTS[title] for title in titles))
 
     def test_every_section_with_commands_is_covered(self):

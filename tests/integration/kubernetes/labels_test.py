@@ -78,7 +78,7 @@ class LabelCase(WorkloadCase):
 
     def start(self, config: dict | None = None, script: str = "", settings: dict = FAST) -> None:
         self.shell(script or f"echo '{json.dumps({'config': config or {}})}' | {INSTALL} --values -")
-        self.server = self.run_pod(self.planner_pods()[0], settings)
+        self.server = self.run_pod(self.current_pod(), settings)
 
     def restart(self) -> None:
         self.assertEqual(self.server.stop(), 0)
@@ -107,7 +107,8 @@ class LabelCase(WorkloadCase):
 
 class Labels(LabelCase):
     def test_only_all_namespaces_need_a_cluster_role(self) -> None:
-        for namespaces, roles in (([], [("Role", self.namespace)]), (["a", "b"], [("Role", "a"), ("Role", "b")]),
+        for namespaces, roles in (([], [("Role", self.namespace)]),
+                                  (["a", "b"], [("Role", name) for name in ("a", "b", self.namespace)]),
                                   (["*"], [("ClusterRole", None)])):
             text = self.shell(INSTALL.replace("upgrade --install", "template")
                               + f" --set-json 'config.kubernetes.discover_namespaces={json.dumps(namespaces)}'")
@@ -121,7 +122,7 @@ class Labels(LabelCase):
         self.add(second, "prefill", kind="StatefulSet")
         for name in ("decode", "spot", "code"):
             self.add(second, name)
-        self.start(script=install)
+        self.start(script=f"{INSTALL}\n{install}")
         self.shell(add + join)
         chat = f"{first.namespace}_chat"
         wait_told(first, "chat", "Accepted", f"{chat} with ttft 500 ms, itl 50 ms, max_endpoint 6")
@@ -141,7 +142,7 @@ class Labels(LabelCase):
         spent = until(cost, "the ledger has a cost")
         self.shell(remove)
         until(lambda: chat not in self.rows(), "the model has stopped")
-        self.shell(remove.replace("managed-", "managed=true"))
+        self.shell(remove.replace("managed=false", "managed=true"))
         until(lambda: chat in self.rows(), "the model is back")
         self.assertGreaterEqual(cost(), spent)
         self.assert_no_denials()

@@ -8,24 +8,37 @@ import threading
 from harness.case import eras
 from harness.support import ROOT, until
 from harness.workloads import QUICK, WorkloadCase, pod_template
+from vllm_guide_test import INSTALL
 
 GUIDE = (ROOT / "docs/guides/llm-d.md").read_text()
-AGGREGATED, DISAGGREGATED, ENABLE, ROUTER = re.findall(r"```sh\n(.*?)```", GUIDE, re.S)
+AGGREGATED, KSERVE, DISAGGREGATED, ENABLE, ROUTER = re.findall(r"```sh\n(.*?)```", GUIDE, re.S)
 DEPLOYMENT = "optimized-baseline-nvidia-gpu-vllm-decode"
 GROUP, SCALERS = "disaggregatedset.x-k8s.io", "disaggregatedsetrolescalers"
 ROLES = ("prefill", "decode")
 
 
+def enabled(script: str) -> str:
+    return script.replace("advisory: true", "advisory: false")
+
+
 class LlmdGuide(WorkloadCase):
+    dynamo_variables = False
+
     def shell(self, script: str) -> None:
         self.run_tool("env", "REGISTRY=registry.invalid", f"DEPLOYMENT={DEPLOYMENT}", f"NAMESPACE={self.namespace}", "sh", "-euc",
-                      re.sub("8000|8200", str(self.engine_port), script))
+                      INSTALL.partition("kubectl")[0] + re.sub("8000|8200", str(self.engine_port), script))
 
     def test_a_deployment_follows_the_load(self):
         self.create_workload(name=DEPLOYMENT, app="model")
         self.shell(AGGREGATED + ENABLE)
-        self.run_pod(self.enabled_pod(), QUICK)
+        self.run_pod(self.current_pod(), QUICK)
         self.assert_follows_load(lambda: self.desired(name=DEPLOYMENT))
+
+    def test_a_model_of_kserve_follows_the_load(self):
+        self.create_workload(name="qwen-kserve", app="model")
+        self.shell(KSERVE + enabled(KSERVE))
+        self.run_pod(self.current_pod(), QUICK)
+        self.assert_follows_load(lambda: self.desired(name="qwen-kserve"))
 
     def test_a_request_in_the_routers_queue_wakes_the_deployment(self):
         page, token = self.folder / "metrics", self.folder / "token"
@@ -36,15 +49,12 @@ class LlmdGuide(WorkloadCase):
         threading.Thread(target=router.serve_forever, daemon=True).start()
         self.addCleanup(router.shutdown)
         self.create_workload(name=DEPLOYMENT, app="model", replicas=0)
-        self.shell(AGGREGATED + ENABLE + ROUTER.replace("optimized-baseline-epp:9090", f"127.0.0.1:{router.server_port}"))
+        script = re.sub(r"/var/run/\S+/token", str(token), ROUTER).replace("optimized-baseline-epp:9090", f"127.0.0.1:{router.server_port}")
+        self.shell(AGGREGATED + ENABLE + script)
         self.run_tool("kubectl", "auth", "can-i", "get", "/metrics", f"--as=system:serviceaccount:{self.namespace}:dynaplan")
-        planner = self.run_pod(self.enabled_pod(), QUICK | {"min_endpoint": 0, "gateway.token_file": str(token)})
+        planner = self.run_pod(self.current_pod(), QUICK | {"min_endpoint": 0})
         planner.err.until("scale_from_zero")
         until(lambda: self.desired(name=DEPLOYMENT) > 0, "the Deployment wakes")
-
-    def enabled_pod(self) -> dict:
-        checksum = self.api.get("deployments", "dynaplan")["spec"]["template"]["metadata"]["annotations"]
-        return until(lambda: (pod := self.planner_pods()[0])["metadata"]["annotations"] == checksum and pod, "the pod is replaced")
 
     @eras("controllers")
     def test_both_role_scalers_of_a_disaggregated_set_are_scaled(self):
@@ -53,8 +63,8 @@ class LlmdGuide(WorkloadCase):
         self.api.create({"kind": "DisaggregatedSet", "metadata": {"name": "pd-disagg-vllm"}, "spec": {
             "slices": 1, "roles": [{"name": role, "scaling": {"mode": "External"}, "spec": spec} for role in ROLES]}})
         until(lambda: len(self.api.items(SCALERS)) == 2, "the scalers exist")
-        self.shell(DISAGGREGATED + ENABLE)
-        planner = self.run_pod(self.enabled_pod(), QUICK | {"min_endpoint": 2, "max_gpu_budget": 10})
+        self.shell(DISAGGREGATED + enabled(DISAGGREGATED))
+        planner = self.run_pod(self.current_pod(), QUICK | {"min_endpoint": 2, "max_gpu_budget": 10})
         until(lambda: [self.desired(SCALERS, f"pd-disagg-vllm-{role}") for role in ROLES] == [2, 2], "both roles have their minimum")
         until(lambda: [planner.state()["inventory"][role]["ready"] for role in ROLES] == [2, 2], "two groups of each role report")
         for engine in planner.state()["engines"]:

@@ -17,7 +17,7 @@ WINDOW_TICKS = 8  # more than the windows of the load and of a scale-down togeth
 
 
 class ActionCase(ModelsCase):
-    def install(self, budget: int, chat: int = 3, entry: dict | None = None, settings: dict | None = None) -> None:
+    def install(self, budget: int, chat: int = 3, entry: dict | None = None, settings: dict | None = None, labelled: bool = False) -> None:
         """The load of `chat` needs that many replicas, and that of `code` one. `entry` is added to the entry of `chat`."""
         self.create_model(self.manifest("chat", chat), rate_for(chat))
         self.create_model(self.manifest("code"))
@@ -26,9 +26,12 @@ class ActionCase(ModelsCase):
         config = nested(SETTINGS | {"max_gpu_budget": budget, "price": 2.5} | (settings or {}))
         (values := self.folder / "values.json").write_text(json.dumps({
             "image": {"repository": "registry.invalid/dynaplan"}, "persistence": {"enabled": True},
-            "nodeSelector": {"test.invalid/runs": "outside"}, "config": config | {"deployments": entries}}))
+            "nodeSelector": {"test.invalid/runs": "outside"}, "config": config | ({} if labelled else {"deployments": entries})}))
         self.run_tool("helm", "install", "dynaplan", CHART, "--values", values)
+        if labelled:
+            self.kubectl("label deployment chat code dynaplan/managed=true")
         self.server = self.run_pod(self.planner_pods()[0])
+        until(lambda: len(self.rows()) == 2, "both models run")
         self.wait_load("chat", chat - 1)
         self.kubelet.startup_s = 1
         self.assert_gpus_agree()
@@ -83,15 +86,14 @@ class ActionCase(ModelsCase):
 @eras("august")
 class Guide(ActionCase):
     def test_from_a_rolling_update_to_the_removal(self):
-        self.install(budget=9)
+        self.install(budget=9, labelled=True)
         for script in (UPDATE, ROLL_BACK):
             with self.step(ticks=2):
                 self.shell(script)
         with self.step(ticks=2):
             self.file_of(self.manifest("chat-v2", model="chat"))
             self.shell(CANARY)
-            self.server.sync_volumes()
-            until(lambda: "chat-v2" in self.rows(), "the canary is listed")
+            until(lambda: self.rows().get("chat-v2", {}).get("advisory") is False, "the canary is scaled")
             self.shell(PIN_CANARY)
             self.wait_load("chat-v2", 0.2)
         with self.step():
@@ -100,10 +102,10 @@ class Guide(ActionCase):
             self.shell(RESUME)
         with self.step(ticks=2):
             self.shell(REMOVE)
-            self.wait_status("deployment/chat is missing")
+            until(lambda: "chat" not in self.rows(), "chat has stopped")
             self.set_rate("code", rate_for(4))
             self.wait_served("code")
-        self.assertEqual(self.rows()["chat"]["gpus"], 0)
+        self.assertRegex(self.status(), r"chat\b.*removed")
 
 
 class Updates(ActionCase):

@@ -17,7 +17,7 @@ from harness.support import ROOT, until
 from harness.workloads import CALM, OVERLOAD, QUICK, WorkloadCase, workload_rules
 
 GUIDE = (ROOT / "docs/guides/vllm.md").read_text()
-INSTALL, CONNECT, SHOW, PRE_STOP, ENABLE, MANIFESTS = re.findall(r"```sh\n(.*?)```", GUIDE, re.S)
+INSTALL, ADD, CONNECT, SHOW, PRE_STOP, ENABLE, MANIFESTS = re.findall(r"```sh\n(.*?)```", GUIDE, re.S)
 KEDA_GUIDE = (ROOT / "docs/guides/keda.md").read_text()
 
 
@@ -33,24 +33,27 @@ class VllmGuide(WorkloadCase):
         return self.run_pod(self.planner_pods()[0], settings)
 
     def test_from_advice_to_scaling(self):
-        advisor = self.install(INSTALL, QUICK)
+        planner = self.install(INSTALL + ADD, QUICK)
         # Logs and port forwarding need a real kubelet, so only their target is checked.
         self.run_tool("kubectl", "get", *{line.split()[2] for line in CONNECT.splitlines()})
         self.rate = OVERLOAD
-        show = SHOW.replace("127.0.0.1:9086", advisor.listen)
+        show = SHOW.replace("127.0.0.1:9086", planner.listen)
         until(lambda: self.shell(show, check=False).stdout.split()[1:] not in ([], ["1"]), "more replicas are recommended")
         self.assertEqual(self.desired(), 1)
-        self.assertNotIn("patch", [verb for rule in self.api.get("roles", "dynaplan")["rules"] for verb in rule["verbs"]])
-        self.assertEqual(advisor.stop(), 0)
 
         self.rate = CALM
         self.shell(PRE_STOP + ENABLE)
-        self.assertEqual(self.api.get("roles", "dynaplan")["rules"], workload_rules())
-        planner = self.run_pod(self.planner_pods()[0], QUICK)
         self.assert_follows_load(self.desired)
         planner.err.until(re.search("`(decision 0: .*?)`", GUIDE)[1])
         self.assertEqual([event["requestURI"] for event in self.audit()
                           if event["responseStatus"]["code"] == 403 or "nvidia.com" in event["requestURI"]], [])
+
+    def test_the_role_of_a_single_model_is_that_of_the_plain_manifests(self):
+        helm = INSTALL.partition("\nkubectl")[0] + " --set config.kubernetes.decode_workload=deployment/vllm,config."
+        self.shell(helm + "advisory=true")
+        self.assertEqual(self.writable_workloads(), set())
+        self.shell(helm + "advisory=false,config.kubernetes.pod_deletion_cost=true")
+        self.assertEqual([role["rules"] for role in self.api.items("roles")], [workload_rules()])
 
     def test_plain_manifests_with_default_intervals(self):
         self.install(MANIFESTS, {})
@@ -58,11 +61,11 @@ class VllmGuide(WorkloadCase):
         until(lambda: self.desired() > 1, "the Deployment scales up")
 
     def test_one_planner_scales_several_models(self):
-        names = ("chat", "code", "code-spot")
+        names = ("search", "translate", "translate-spot")
         for name in names:
             self.create_workload(name=name, app=name)  # without a Service
         (install,) = dict(guide_test.SECTIONS)[guide_test.MODELS]
-        self.shell(install)
+        self.shell(INSTALL + install)
         self.assertNotIn("patch", [verb for rule in self.api.get("roles", "dynaplan")["rules"] for verb in rule["verbs"]])
         self.assertEqual(len(self.api.items("persistentvolumeclaims")), 1)
         (pod,) = self.planner_pods()
@@ -71,7 +74,7 @@ class VllmGuide(WorkloadCase):
         self.shell(install.replace("advisory: true", "advisory: false"))
         planner.sync_volumes()
         self.rate = len(names) * OVERLOAD
-        until(lambda: self.desired(name="chat") > 1 and self.desired(name="code-spot") > 1, "both models scale up, one in its cheaper pool")
+        until(lambda: min(self.desired(name=name) for name in ("search", "translate-spot")) > 1, "both scale up, one in its cheaper pool")
         self.assertEqual([event["requestURI"] for event in self.audit() if event["responseStatus"]["code"] == 403], [])
 
     def install_two_advised_models(self):

@@ -17,6 +17,11 @@ class PodCase(ClusterCase):
             return len(pods) == count and pods
         return until(found, f"{count} planner pods exist")
 
+    def current_pod(self) -> dict:
+        """The planner's only pod, once an upgrade has replaced it."""
+        checksum = self.api.get("deployments", "dynaplan")["spec"]["template"]["metadata"]["annotations"]
+        return until(lambda: (pod := self.planner_pods()[0])["metadata"]["annotations"] == checksum and pod, "the pod is replaced")
+
     def run_pod(self, pod: dict, settings: dict | None = None, ports: dict | None = None, **options) -> Planner:
         """Maps mount paths to temporary folders and container ports to free ones. The token is passed in a kubeconfig."""
         container, root = pod["spec"]["containers"][0], self.folder / pod["metadata"]["name"]
