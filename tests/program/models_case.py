@@ -20,10 +20,10 @@ from fake_cluster import FakeCluster, FakeWorkload  # noqa: E402
 from live_programs import Planner, Program  # noqa: E402
 
 WAIT_S = float(os.environ.get("DYNAPLAN_TEST_WAIT_S", 120))  # only a fault reaches it
-CASES_AT_ONCE = 8
+CASES_AT_ONCE = int(os.environ.get("DYNAPLAN_CASES_AT_ONCE", 8))
 HOME = "home"  # the planner's own namespace
 SETTINGS = {"environment": "kubernetes", "http.listen": "127.0.0.1:0", "report_interval_hours": None, "traffic.discover_frontend": False,
-            "kubernetes.discover_namespaces": ["a", "b"], "scrape.interval_s": 0.5, "load_adjustment_interval": 1}
+            "kubernetes.discover_namespaces": ["a", "b"], "scrape.interval_s": 1, "scrape.timeout_s": 20, "load_adjustment_interval": 1}
 # The reasons of the Events that answer a label or an annotation.
 ANSWERS = ("Accepted", "Advising", "Measuring", "NoEngine", "Refused", "Listed", "Unlabelled", "Released")
 RUNNING = ("scaling", "advising", "measuring", "no_engine")  # the states in which a model has a planner
@@ -96,7 +96,7 @@ class ClusterPlanner:
         while self.program.process.poll() is None and time.monotonic() < end:
             if answer := holds():
                 return answer
-            time.sleep(0.1)
+            time.sleep(0.2)
         records = json.dumps(self.status().get("models"), indent=1) if self.program.process.poll() is None else "the planner has ended"
         log = "\n".join(line[:400] for line in self.program.err.lines[-40:])
         raise AssertionError(f"never: {what}\n{seen()}\n{records[:6000]}\n{log}")

@@ -1,5 +1,6 @@
 """A small HTTP/1.1 server for many loopback addresses, which FakeCluster uses for its API and for the pods' engines."""
 
+import _thread
 import contextlib
 import dataclasses
 import http
@@ -87,7 +88,8 @@ class LoopbackServer:
                 with self.lock, contextlib.suppress(OSError):
                     connection = listener.socket.accept()[0]
                     listener.connections.add(connection)
-                    threading.Thread(target=listener.converse, args=(connection,), daemon=True).start()
+                    # Thread.start would wait until the thread runs, which on a busy machine delays all other connections.
+                    _thread.start_new_thread(listener.converse, (connection,))
 
     def unlisten(self, listener: Listener) -> None:
         """Also ends the listener's connections."""
