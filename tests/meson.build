@@ -71,10 +71,15 @@ foreach name : ['pool_decisions_test', 'review_program_test',
     args: [files('program/' + name + '.py'), dynaplan, make_recording, meson.project_source_root()])
 endforeach
 # The life of a model, on a stand-in for a cluster. tools/layer_tests.py selects these by name for ThreadSanitizer.
-foreach name : ['models_kinds_test']
-  test(name, find_program('python3'), suite: 'unit', timeout: 600, depends: dynaplan, args: [files('program/' + name + '.py'), dynaplan])
+models_env = get_option('b_sanitize') == 'none' ? {} : {'DYNAPLAN_CASES_AT_ONCE': '2', 'DYNAPLAN_TEST_WAIT_S': '300'}
+foreach name : ['models_failures_test', 'models_file_test', 'models_kinds_test', 'models_labels_test', 'models_seeded_test',
+    'models_start_test', 'models_states_test']
+  test(name, find_program('python3'), suite: 'unit', timeout: 600, depends: dynaplan, env: models_env,
+    args: [files('program/' + name + '.py'), dynaplan])
 endforeach
-test('models_engines_test', find_program('python3'), suite: 'unit', timeout: 600, depends: dynaplan,
+test('models_seeded_test, many seeds', find_program('python3'), suite: ['long', 'long-models'], timeout: 1800, depends: dynaplan, env: models_env,
+  args: [files('program/models_seeded_test.py'), dynaplan, '--seeds', get_option('b_sanitize') == 'none' ? '3-66' : '3-10'])
+test('models_engines_test', find_program('python3'), suite: 'unit', timeout: 600, depends: dynaplan, env: models_env,
   args: [files('program/models_engines_test.py'), dynaplan])
 # Likewise: build/tests/live_load, the engines of the live measurements and fault tests.
 live_load = executable('live_load', 'live/load.cpp', dependencies: [bus_dep, wire_dep, zmq_dep, cli_dep])
