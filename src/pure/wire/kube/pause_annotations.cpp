@@ -83,11 +83,12 @@ std::optional<std::string> pause_value_of(const nlohmann::json& object) {
 
 std::vector<std::string> misspelt_pause_names(std::vector<std::string> names) {
     constexpr std::size_t most_typing_errors = 3;
+    static constexpr std::array similar_settings{"dynaplan/price", "dynaplan/path", "dynaplan/gpus"};
     std::erase_if(names, [](const std::string& name) {
         const std::string lower = ascii_lower(name.substr(0, 2 * pause_annotation.size()));
         const bool resembles = edit_distance(lower, pause_annotation) <= most_typing_errors ||
                                (lower.starts_with("dynaplan") && lower.find("/pause") != std::string::npos);
-        return !resembles || name == pause_annotation || name == "dynaplan/price";
+        return !resembles || name == pause_annotation || std::ranges::count(similar_settings, name) > 0;
     });
     return names;
 }
