@@ -97,6 +97,15 @@ class Restarts(ModelsCase):
         self.assertIn("code", self.check_shown(planner, "code", "removed", stopped=True)["message"])
         self.check_shown(planner, "chat", "scaling")
 
+    def test_with_more_namespaces_while_the_api_fails_for_an_entry(self) -> None:
+        chat, code = self.cluster.add_model("a", "chat", label=None), self.cluster.add_model("b", "code")
+        planner = self.serve({"kubernetes.discover_namespaces": ["a"], "deployments": [entry_of(chat)]})
+        planner.until((planner.folder / "last-good.yaml").exists, "the file is the last good one")
+        with self.cluster.fail(500, namespace="a"):
+            planner.restart({"kubernetes.discover_namespaces": ["a", "b"]})
+            planner.wait_answer(code, "Accepted")
+        planner.wait_state("chat", "scaling")
+
     def test_with_unreadable_records(self) -> None:
         planner = self.serve_scaling(self.cluster.add_model("a", "chat"))
         planner.stop()

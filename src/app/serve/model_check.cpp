@@ -44,7 +44,7 @@ CheckResult check_model(const LoadedConfig& loaded, const Environment& environme
     return result;
 }
 
-Refusals drop_invalid_entries(LoadedDeployments& loaded, const Environment& environment) {
+DroppedEntries drop_invalid_entries(LoadedDeployments& loaded, const Environment& environment) {
     if (std::ranges::any_of(loaded.list, [](const LoadedConfig& entry) { return !entry.share; })) return {};
     std::vector<CheckResult> checks;
     std::map<std::optional<std::string>, CheckResult>
@@ -64,7 +64,7 @@ Refusals drop_invalid_entries(LoadedDeployments& loaded, const Environment& envi
     const bool waits = !loaded.defaults && std::ranges::none_of(checks, [](const CheckResult& check) {
         return check.problem.empty();
     });
-    Refusals refused;
+    DroppedEntries dropped;
     std::vector<LoadedConfig> valid;
     for (std::size_t i = 0; i < checks.size(); ++i) {
         std::string problem = waits && checks[i].is_outage ? "" : checks[i].problem;
@@ -73,12 +73,14 @@ Refusals drop_invalid_entries(LoadedDeployments& loaded, const Environment& envi
             problem = boost::algorithm::join(deployment_conflicts(valid), "; ");
             if (!problem.empty()) valid.pop_back();
         }
-        if (!problem.empty()) refused[name_of(loaded.list[i])] = std::move(problem);
+        if (problem.empty()) continue;
+        dropped.causes[name_of(loaded.list[i])] = std::move(problem);
+        dropped.file_is_wrong = dropped.file_is_wrong || !checks[i].is_outage;
     }
     if (loaded.defaults ? !loaded.defaults->loaded.ok() : valid.empty()) return {};
     loaded.list = std::move(valid);
     loaded.problems.clear();
-    return refused;
+    return dropped;
 }
 
 }  // namespace dynaplan::app

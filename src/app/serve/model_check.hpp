@@ -22,8 +22,11 @@ struct CheckResult {
 // It does not wait for an API server that fails.
 [[nodiscard]] CheckResult check_model(const LoadedConfig&, const Environment&);
 
-// Before the loop runs: keeps the entries of `deployments` that can run, if there are any, and returns why
-// the others cannot.
-[[nodiscard]] Refusals drop_invalid_entries(LoadedDeployments&, const Environment&);
+struct DroppedEntries {
+    Refusals causes{};
+    bool file_is_wrong = false;  // false if they only met an outage
+};
+// Before the loop runs: keeps the entries of `deployments` that can run, if there are any.
+[[nodiscard]] DroppedEntries drop_invalid_entries(LoadedDeployments&, const Environment&);
 
 }  // namespace dynaplan::app

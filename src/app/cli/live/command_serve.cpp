@@ -18,11 +18,12 @@ namespace dynaplan::app {
 namespace {
 
 // Keeps the entries of `deployments` that can run, if there are any.
-Refusals drop_invalid(LoadedDeployments& loaded, const ConfigRequest& request) {
+DroppedEntries drop_invalid(LoadedDeployments& loaded, const ConfigRequest& request) {
     log_to_stderr(loaded.first().config.log);
-    Refusals refused = drop_invalid_entries(loaded, request.environment);
-    for (const auto& [name, cause] : refused) spdlog::error("configuration: refused {}: {}", name, cause);
-    return refused;
+    DroppedEntries dropped = drop_invalid_entries(loaded, request.environment);
+    for (const auto& [name, cause] : dropped.causes)
+        spdlog::error("configuration: refused {}: {}", name, cause);
+    return dropped;
 }
 
 struct ServeFlags {
@@ -31,21 +32,23 @@ struct ServeFlags {
     ServeOptions options;
 };
 
-// `file` is read now, and `request` at each reload. `whole`: a refused entry ends this attempt.
+// `file` is read now, and `request` at each reload. `whole`: a wrong entry ends this attempt.
 int serve_from(const ConfigRequest& file, const ConfigRequest& request, const ServeFlags& flags, bool whole) {
     LoadedDeployments loaded = load_deployments(file);
     if (flags.skip_invalid && loaded.ok() && !loaded.several())
         loaded.warnings.emplace_back(
             "--skip-invalid-deployments: has no effect without deployments in the configuration");
-    const Refusals refused = flags.skip_invalid && loaded.several() ? drop_invalid(loaded, file) : Refusals{};
+    const DroppedEntries dropped =
+        flags.skip_invalid && loaded.several() ? drop_invalid(loaded, file) : DroppedEntries{};
     tell_lines("warning: ", loaded.warnings);
     tell_lines("", loaded.problems);
-    if (!loaded.ok() || (whole && !refused.empty())) return exit_code::usage;
+    if (!loaded.ok() || (whole && dropped.file_is_wrong)) return exit_code::usage;
     log_to_stderr(loaded.first().config.log);
     const Preflight found = preflight(loaded, request.environment, PreflightMode::serve);
     for (const std::string& warning : found.warnings) spdlog::warn("{}", warning);
     for (const std::string& problem : found.problems) spdlog::error("{}", problem);
-    return found.problems.empty() ? serve(loaded, request, refused, flags.options) : found.serve_exit_code;
+    return found.problems.empty() ? serve(loaded, request, dropped.causes, flags.options)
+                                  : found.serve_exit_code;
 }
 
 int run_serve(ServeFlags& flags) {
