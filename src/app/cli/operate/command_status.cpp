@@ -66,8 +66,10 @@ std::string advice_text(const nlohmann::ordered_json& row) {
     return text;
 }
 
-// Adds the column STATE, and a row for each model that does not run.
+// Unless all models are scaled, adds the column STATE, and a row for each that does not run.
 void add_states(std::vector<TextRow>& rows, const nlohmann::ordered_json& models) {
+    if (std::ranges::all_of(models, [](const auto& model) { return model.value("state", "") == "scaling"; }))
+        return;
     rows.front().insert(rows.front().end() - 1, "STATE");
     const std::size_t columns = rows.front().size();
     for (const auto& model : models) {
@@ -123,7 +125,7 @@ std::string status_text(const nlohmann::ordered_json& status) {
     for (const std::string& warning : status.value("discovery_warnings", std::vector<std::string>{}))
         warn(warning);
     const auto budget = number_at(status, "budget");
-    if (status.contains("models")) add_states(rows, status.at("models"));
+    add_states(rows, status.value("models", nlohmann::ordered_json::array()));
     return table_text(rows) + teams_text(status.value("teams", nlohmann::ordered_json::array())) +
            (budget && gpus ? figure_text(gpus) + " of " + figure_text(budget) + " GPUs are in use.\n" : "") +
            notes;
