@@ -46,7 +46,7 @@ class SeveralDeployments(LiveCase):
         return self.start(Deployments(self.dynaplan, self.config(**config), *more))
 
     def test_threads_do_not_grow_with_the_deployments(self) -> None:
-        names, path = [f"model-{number}" for number in range(30)], self.config(budget=100)
+        names, path = [f"model-{number}" for number in range(60)], self.config(budget=100)
         config = json.loads(path.read_text())
         path.write_text(json.dumps(config | {"deployments": [config["deployments"][0] | {"name": name} for name in names]}))
         planner = self.start(Deployments(self.dynaplan, path))
