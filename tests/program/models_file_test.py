@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Edits of the file, and a list beside labels. Usage: models_file_test.py DYNAPLAN"""
 
-from models_case import ModelsCase, entry_of, run_cases
+from models_case import ModelsCase, entry_of, name_of, run_cases
 
 ONLY_THE_LIST = {"kubernetes.discover_namespaces": []}
 
@@ -59,6 +59,15 @@ class ListAndLabels(ModelsCase):
         self.check_shown(planner, "a_code", "scaling")
         self.check_shown(planner, "code", "removed")
         self.assertEqual(planner.records()["a_chat"], before)
+
+    def test_an_edit_that_is_undone_at_once_does_not_stay_in_force(self) -> None:
+        planner = self.serve_scaling(self.cluster.add_model("a", "chat"), settings={"max_gpu_budget": 8})
+        for number in range(4):
+            planner.configure({"max_gpu_budget": 16})
+            # A new label changes each model's part of the journals' room, so the planner may read the file for that.
+            planner.wait_state(name_of(self.cluster.add_model("a", f"new-{number}")), "starting", "scaling")
+            planner.configure({"max_gpu_budget": 8})
+            planner.until(lambda: planner.status()["budget"] == 8, "the budget is that of the file")
 
     def test_a_wrong_entry_or_a_broken_file_leaves_the_labels_working(self) -> None:
         chat, code = self.cluster.add_model("a", "chat"), self.cluster.add_model("a", "code", label=None)
