@@ -378,11 +378,8 @@ LoadedDeployments load_deployments(const ConfigRequest& request) {
         loaded.warnings.push_back("--deployment: unknown deployment " + *request.deployment +
                                   "; checking all deployments");
     }
-    for (const std::string& name : names) {
-        ConfigRequest one = request;
-        one.deployment = name;
-        loaded.list.push_back(load_config(one));
-    }
+    for (const std::string& name : names) loaded.list.push_back(load_listed(request, split, name));
+    loaded.document = split;
     if (!loaded.first().config.kubernetes.discover_namespaces.empty())
         add_model_defaults(request, std::move(split), loaded);
     for (const LoadedConfig& one : loaded.list) {

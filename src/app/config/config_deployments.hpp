@@ -45,6 +45,8 @@ struct ModelDefaults {
 };
 // Loads the entry as if it were the only one in `common`. The file of the request is not read.
 [[nodiscard]] LoadedConfig load_discovered(ConfigRequest, SplitDocument common, const DeploymentEntry&);
+// Loads the named entry of the document. The file of the request is not read.
+[[nodiscard]] LoadedConfig load_listed(ConfigRequest, const SplitDocument&, const std::string& name);
 [[nodiscard]] inline bool is_discovered(const LoadedConfig& loaded) {
     return loaded.share && loaded.share->discovered;
 }
@@ -55,6 +57,7 @@ struct LoadedDeployments {
     std::vector<std::string> problems;
     std::vector<std::string> warnings;
     std::optional<ModelDefaults> defaults{};  // only if models are discovered; `list` may then be empty
+    SplitDocument document{};                 // from which `list` was loaded
     [[nodiscard]] bool ok() const { return problems.empty(); }
     [[nodiscard]] bool several() const {
         return defaults || (!list.empty() && list.front().share.has_value());

@@ -26,7 +26,9 @@ using Kind = Origin::Kind;
 
 class Loader {
 public:
-    Loader(const ConfigRequest& request, LoadedConfig& out) : request_{request}, out_{out} {}
+    // `place` is named in a problem that has no place of its own.
+    Loader(const ConfigRequest& request, LoadedConfig& out, std::string place = {})
+        : request_{request}, out_{out}, place_{std::move(place)} {}
 
     // `given` takes the place of the request's file.
     void run(const SplitDocument* given = nullptr) {
@@ -465,6 +467,13 @@ LoadedConfig load_discovered(ConfigRequest request, SplitDocument common, const 
     LoadedConfig loaded;
     Loader{request, loaded}.run(&common);
     if (loaded.share) loaded.share->discovered = true;
+    return loaded;
+}
+
+LoadedConfig load_listed(ConfigRequest request, const SplitDocument& document, const std::string& name) {
+    request.deployment = name;
+    LoadedConfig loaded;
+    Loader{request, loaded, document.common.place}.run(&document);
     return loaded;
 }
 

@@ -67,7 +67,10 @@ struct DesiredModelReader::Labelled {
 };
 
 DesiredModelReader::DesiredModelReader(Start start)
-    : request_{std::move(start.request)}, home_{std::move(start.home)}, defaults_{std::move(start.defaults)} {
+    : request_{std::move(start.request)},
+      home_{std::move(start.home)},
+      defaults_{std::move(start.defaults)},
+      document_{std::move(start.document)} {
     if (!start.listed.empty()) process_ = start.listed.front();
     for (LoadedConfig& entry : start.listed) entries_.push_back(entry_of(std::move(entry)));
     for (const auto& [name, cause] : start.refused)
@@ -102,6 +105,7 @@ void DesiredModelReader::read_file() {
         problems_.emplace_back("reload failed; keeping previous config");
         return;
     }
+    document_ = std::move(file.document);
     if (has_defaults) {
         take_defaults(*file.defaults);
     } else if (defaults_ && file.defaults) {
@@ -126,6 +130,16 @@ void DesiredModelReader::read_file() {
         if (is_past_end && std::ranges::count(entries_, entry.name, &DesiredModel::name) == 0)
             entries_.push_back(entry);
         is_past_end = is_past_end || entry.name == last;
+    }
+}
+
+// All models share the room for journals, so every version depends on the number of labelled models.
+void DesiredModelReader::share_room(std::int64_t labelled_models) {
+    if (std::exchange(request_.other_deployments, labelled_models) == labelled_models) return;
+    made_.clear();
+    for (DesiredModel& entry : entries_) {
+        if (entry.newest && std::ranges::count(document_.entries, entry.name, &DeploymentEntry::name) > 0)
+            entry = entry_of(load_listed(request_, document_, entry.name));
     }
 }
 
@@ -242,13 +256,8 @@ DesiredModels DesiredModelReader::read(Input input) {
     DesiredModels result;
     std::vector<Labelled> labelled = labelled_models(input, result);
     limit(labelled);
-    // All models share the room for journals, so the entries depend on the number of labelled ones.
-    const std::int64_t count =
-        std::ranges::count_if(labelled, [](const Labelled& one) { return one.desired.refusal.empty(); });
-    if (std::exchange(request_.other_deployments, count) != count) {
-        input.reads_file = true;
-        return read(std::move(input));
-    }
+    share_room(
+        std::ranges::count_if(labelled, [](const Labelled& one) { return one.desired.refusal.empty(); }));
     result.models = entries_;
     std::multimap<std::string, Made> used;
     for (auto& [desired, model, previous] : labelled) {

@@ -47,9 +47,10 @@ public:
         Refusals refused{};
         std::optional<ModelDefaults> defaults{};  // if models are discovered
         std::string home = "default";             // the planner's namespace
+        SplitDocument document{};
     };
     struct Input {
-        bool reads_file = false;  // although it has no other reason to
+        bool reads_file = false;
         std::vector<wire::ManagedWorkload> workloads{};
         WatchedNamespaces namespaces{};
         std::map<std::string, VersionPtr> last_run{};  // by model
@@ -73,6 +74,7 @@ private:
     [[nodiscard]] DesiredModel entry_of(LoadedConfig) const;
     [[nodiscard]] std::vector<std::string> objects_of(const LoadedConfig&) const;
     void read_file();
+    void share_room(std::int64_t labelled_models);
     void take_defaults(const ModelDefaults&);
     void accept(const Input&);
     [[nodiscard]] std::vector<Labelled> labelled_models(const Input&, DesiredModels&) const;
@@ -84,6 +86,7 @@ private:
     std::optional<LoadedConfig> process_;    // as the file last gave the settings of the process
     std::optional<ModelDefaults> defaults_;  // the last valid ones
     std::vector<DesiredModel> entries_;      // when the file could last be read
+    SplitDocument document_;                 // likewise
     std::optional<DeploymentShare> budget_;
     std::vector<std::string> problems_;
     std::map<std::string, wire::ManagedWorkload> accepted_;  // by key

@@ -128,11 +128,11 @@ public:
         if (budget_) {
             const std::string home =
                 labels_ ? labels_->home() : first().config.deployment.pod_namespace.value_or("default");
-            reconciler_.emplace(
-                ModelReconciler::Parts{io_, models_, deployments_, *budget_,
-                                       std::bind_front(&Program::open_late, this), options_.last_good,
-                                       labels_.get()},
-                DesiredModelReader::Start{request_, given.list, refused_, given.defaults, home});
+            reconciler_.emplace(ModelReconciler::Parts{io_, models_, deployments_, *budget_,
+                                                       std::bind_front(&Program::open_late, this),
+                                                       options_.last_good, labels_.get()},
+                                DesiredModelReader::Start{request_, given.list, refused_, given.defaults,
+                                                          home, given.document});
         } else if (options_.watch_config) {
             file_watch_ =
                 watch_file(io_, request_.config.value_or(""), [this](const auto&) { reload(false); });

@@ -51,7 +51,8 @@ struct FakePlatform {
         namespaces.all = {watched.begin(), watched.end()};
         const std::string accepted = reader ? wire::accepted_workloads_json(reader->accepted()) : "";
         const std::string stored = stored_models_json(table.records());
-        reader.emplace(DesiredModelReader::Start{request, file.list, {}, file.defaults, "home"});
+        reader.emplace(
+            DesiredModelReader::Start{request, file.list, {}, file.defaults, "home", file.document});
         reader->restore(wire::parse_accepted_workloads(accepted));
         table = ModelTable{*file.first().share};
         table.begin(reader->entries(), parse_stored_models(stored).value(), now);
