@@ -145,6 +145,12 @@ class Labels(LabelCase):
         self.shell(remove.replace("managed=false", "managed=true"))
         until(lambda: chat in self.rows(), "the model is back")
         self.assertGreaterEqual(cost(), spent)
+        wait_told(first, "chat", "Released")
+        until(lambda: not self.rows()[chat]["advisory"], "the model is scaled")
+        self.shell(remove.replace("managed=false", "managed-"))
+        wait_told(first, "chat", "Unlabelled")
+        alerting = f'dynaplan_model_scaling_stopped{{deployment="{chat}",workload_namespace="{first.namespace}"}} 1'
+        until(lambda: alerting in self.server.call("GET", "/metrics")[1], "the alert's series is 1")
         self.assert_no_denials()
 
     def test_a_leader_worker_set_is_one_model_although_its_parts_have_the_label(self) -> None:
