@@ -191,7 +191,7 @@ class Replacements(ActionCase):
         self.assertEqual((self.rows()["chat"]["gpus"], self.rows()["chat"]["cost_per_hour"]), (0, 0))
         with self.step():
             self.restart()
-            self.assertRegex(self.status(), "deployment/chat (is missing|not found)")
+            until(lambda: re.search("deployment/chat (is missing|not found)", self.status()), "the status names the workload")
         with self.step():
             self.set_rate("code", CALM)
             self.kubectl(f"create -f {self.file_of(self.manifest('chat'))}")
