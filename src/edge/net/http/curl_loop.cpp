@@ -4,6 +4,7 @@
 
 #include <array>
 #include <boost/asio/post.hpp>
+#include <chrono>
 #include <utility>
 
 #include "core/assert.hpp"
@@ -71,22 +72,32 @@ void CurlLoop::act(curl_socket_t socket, int events) {
     watch();
 }
 
+// A step of a TLS handshake takes milliseconds, and hundreds can be ready at once. Those that are left go
+// first in the next turn, because epoll hands its sockets out in rotation.
+void CurlLoop::serve_ready_sockets() {
+    constexpr std::chrono::milliseconds time_slice{5};
+    const auto until = std::chrono::steady_clock::now() + time_slice;
+    std::array<epoll_event, 4> ready{};
+    const auto most = static_cast<int>(ready.size());
+    for (int count = most; count == most && std::chrono::steady_clock::now() < until;) {
+        count = ::epoll_wait(sockets_.native_handle(), ready.data(), most, 0);
+        for (int i = 0; i < count; ++i) {
+            const epoll_event event = ready[static_cast<std::size_t>(i)];
+            // After an error, libcurl reads on: it then finds the cause, or the rest of the response.
+            act(event.data.fd, (event.events != EPOLLOUT ? CURL_CSELECT_IN : 0) |
+                                   (event.events != EPOLLIN ? CURL_CSELECT_OUT : 0));
+        }
+    }
+}
+
 void CurlLoop::watch() {
     if (running_.empty() || std::exchange(watching_, true)) return;
-    sockets_.async_wait(
-        boost::asio::posix::descriptor_base::wait_read, [this](const boost::system::error_code&) {
-            std::array<epoll_event, 64> ready{};
-            const int count =
-                ::epoll_wait(sockets_.native_handle(), ready.data(), static_cast<int>(ready.size()), 0);
-            for (int i = 0; i < count; ++i) {
-                const epoll_event event = ready[static_cast<std::size_t>(i)];
-                // After an error, libcurl reads on: it then finds the cause, or the rest of the response.
-                act(event.data.fd, (event.events != EPOLLOUT ? CURL_CSELECT_IN : 0) |
-                                       (event.events != EPOLLIN ? CURL_CSELECT_OUT : 0));
-            }
-            watching_ = false;
-            watch();
-        });
+    sockets_.async_wait(boost::asio::posix::descriptor_base::wait_read,
+                        [this](const boost::system::error_code&) {
+                            serve_ready_sockets();
+                            watching_ = false;
+                            watch();
+                        });
 }
 
 // Handlers that the io_context destroys after this may still own transfers.

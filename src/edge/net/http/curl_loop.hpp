@@ -30,6 +30,7 @@ private:
     static int on_socket(CURL*, curl_socket_t, int what, void* self, void*);
     static int on_timer(CURLM*, long delay_ms, void* self);
     void act(curl_socket_t, int events);
+    void serve_ready_sockets();
     void watch();
     void shutdown() override;
 

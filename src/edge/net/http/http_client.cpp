@@ -139,7 +139,9 @@ private:
 
     void start(Call& call) {
         std::shared_ptr<Transfer::Connection> connection;
-        while (!call.stream && !connection && !idle_.empty()) {
+        // A watch takes over the connection of its listing. Only a GET can be sent again if that is stale.
+        const bool may_reuse = !call.stream || call.request.method == "GET";
+        while (may_reuse && !connection && !idle_.empty()) {
             if (idle_.back()->is_reusable()) connection = idle_.back();
             idle_.pop_back();
         }

@@ -69,6 +69,26 @@ struct Fixture {
 
 }  // namespace
 
+TEST_CASE("stream: a GET takes over an idle connection, and a POST opens its own") {
+    Fixture f;
+    bool answered = false;
+    f.client->request({.target = "/list"}, [&](const Result<HttpResponse>&) { answered = true; });
+    REQUIRE(f.until([&] { return !f.server.peers.empty() && f.peer().received.ends_with("\r\n\r\n"); }));
+    f.peer().send("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+    REQUIRE(f.until([&] { return answered; }));
+    f.watch();
+    REQUIRE(f.until([&] { return f.server.peers.size() == 2; }));
+    HttpClient::Stream stream;
+    stream.on_line = [&](std::string_view line) { f.lines.emplace_back(line); };
+    stream.on_end = [](const Result<HttpResponse>&) {};
+    f.client->stream({.target = "/watch"}, std::move(stream));
+    REQUIRE(f.until([&] { return f.peer().received.find("GET /watch") != std::string::npos; }));
+    f.peer().send(head + chunk("event\n"));
+    REQUIRE(f.until([&] { return !f.lines.empty(); }));
+    CHECK(f.lines.front() == "event");
+    CHECK(f.client->connections() == 2);
+}
+
 TEST_CASE("stream: lines come as they end, over chunk borders, and the end is told once") {
     Fixture f;
     f.watch();
