@@ -83,7 +83,7 @@ RunPictures::RunPictures(const LoadedConfig& loaded)
     : config_{loaded.config.report},
       report_detail_{of_report(loaded)},
       recent_{settings_of(loaded), window, of_dashboard(loaded)} {
-    if (config_.interval_hours) since_report_.emplace(settings_of(loaded), report_detail_);
+    if (config_.interval_hours) since_report_.emplace(recent_.collector().settings(), report_detail_);
     if (const auto megabytes = loaded.config.retention.reports_mb; megabytes && since_report_)
         quota_.emplace(*megabytes);
 }

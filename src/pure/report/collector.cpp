@@ -57,6 +57,7 @@ Collector::Collector(const RunSettings& settings, const Detail& detail)
       spans_{{tick_silence_, tick_silence_, silence_of(Pace::window, settings)}},
       engines_{detail.engines},
       pools_{{.buckets_most = detail.buckets_most, .silence = tick_silence_}} {
+    curves_.reserve(2 * measures.size());
     for (const MeasureInfo& m : measures) {
         const CurveSettings curve{.buckets_most = detail.buckets_most,
                                   .silence = silence_of(m.pace, settings)};

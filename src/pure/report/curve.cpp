@@ -18,6 +18,13 @@ void Curve::add(TimePoint at, double value) {
     const Sample sample{t, value};
     if (bucket.samples++ == 0) {
         bucket.first = bucket.low = bucket.high = bucket.last = sample;
+        const auto is_level = [value](const Bucket& other) {
+            return other.samples > 0 && !other.unknown_at && other.low.value == value &&
+                   other.high.value == value;
+        };
+        // A constant stretch needs only the buckets at its ends.
+        if (buckets_.size() > 2 && std::all_of(buckets_.end() - 3, buckets_.end(), is_level))
+            buckets_.erase(buckets_.end() - 2);
         return;
     }
     if (value < bucket.low.value) bucket.low = sample;
@@ -37,7 +44,8 @@ Curve::Bucket& Curve::bucket_at(double t) {
     const auto number = static_cast<std::int64_t>(std::floor(t / width_));
     if (!buckets_.empty() && number <= buckets_.back().number) return buckets_.back();
     if (buckets_.size() < settings_.buckets_most) {
-        buckets_.reserve(settings_.buckets_most);
+        constexpr std::size_t of_constant_line = 3;
+        buckets_.reserve(buckets_.size() < of_constant_line ? of_constant_line : settings_.buckets_most);
         buckets_.emplace_back().number = number;
         return buckets_.back();
     }

@@ -93,6 +93,13 @@ TEST_CASE("curve: a constant stretch needs its two ends only") {
     CHECK(!curve.thinned());
 }
 
+TEST_CASE("curve: a constant stretch takes no room from the changes") {
+    Curve curve{{.buckets_most = 8}};
+    for (int t = 0; t < 1000; ++t) curve.add(at_seconds(t), t < 600 ? 2.0 : 3.0);
+    CHECK(curve.points() == std::vector<Point>{{0.0, 2.0}, {599.0, 2.0}, {600.0, 3.0}, {999.0, 3.0}});
+    CHECK(curve.width() < Seconds{1.0});
+}
+
 TEST_CASE("curve: what is not known breaks the line and is never a zero") {
     Curve curve{{.silence = Seconds{30.0}}};
     curve.add_unknown(at_seconds(0.0));  // there is no line yet
