@@ -71,15 +71,19 @@ void want(ModelCandidate& candidate, const VersionPtr& version) {
         candidate.failure = {candidate.failure->cause, candidate.failure->is_mistake};
 }
 
+ModelState state_under(const PlannerConfig& planner) {
+    if (planner.measure_only) return ModelState::measuring;
+    return planner.advisory ? ModelState::advising : ModelState::scaling;
+}
+
 ModelState state_of(const ModelRecord& record, TimePoint now) {
     if (record.removal) return ModelState::removed;
     if (record.running) {
-        const PlannerConfig& planner = record.running->loaded.config.planner;
+        if (record.changed_over_http) return *record.changed_over_http;
         if (record.running->awaits_engine())
             return now < record.running_since + engine_search_time ? ModelState::starting
                                                                    : ModelState::no_engine;
-        if (planner.measure_only) return ModelState::measuring;
-        return planner.advisory ? ModelState::advising : ModelState::scaling;
+        return state_under(record.running->loaded.config.planner);
     }
     if (planned_version(record) || problem_of(record).empty()) return ModelState::starting;
     const std::optional<ModelFailure>& failure = record.newest.failure;
@@ -190,6 +194,7 @@ void note_running(ModelRecord& record, const VersionPtr& version, TimePoint now)
     if (!record.running || record.running->awaits_engine() != version->awaits_engine())
         record.running_since = now;
     record.running = record.last_run = version;
+    record.changed_over_http.reset();
     record.has_run = true;
     record.must_reapply = false;
     const bool is_newest = record.newest.version && !needs_restart(version, record.newest.version) &&
@@ -198,6 +203,12 @@ void note_running(ModelRecord& record, const VersionPtr& version, TimePoint now)
     const bool stays_wanted = record.source == ModelSource::file ? !record.removal && !version->labelled
                                                                  : version == record.newest.version;
     record.fallback = {stays_wanted ? version : record.fallback.version};
+}
+
+bool note_in_force(ModelRecord& record, const PlannerConfig& planner) {
+    std::optional<ModelState> changed = state_under(planner);
+    if (changed == state_under(record.running->loaded.config.planner)) changed.reset();
+    return std::exchange(record.changed_over_http, changed) != changed;
 }
 
 void note_failure(ModelCandidate& candidate, ModelFailure failure, TimePoint now, double jitter) {

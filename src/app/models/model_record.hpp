@@ -117,7 +117,8 @@ struct ModelRecord {
     VersionPtr last_run{};
     VersionPtr last_stored{};  // the one whose annotations are stored as accepted
     TimePoint running_since{};
-    VersionPtr in_transit{};  // while it starts or stops, and holds its places
+    std::optional<ModelState> changed_over_http{};  // if that has set `advisory` or `measure_only` otherwise
+    VersionPtr in_transit{};                        // while it starts or stops, and holds its places
     WorkloadGpus gpus{};
     std::int64_t order = 0;  // among the entries of the file; 0 until it is first admitted
 
@@ -148,6 +149,8 @@ void note_removed(ModelRecord&, ModelRemoval);
 void note_checked(ModelCandidate&, std::shared_ptr<const CheckResult>);
 // After a start or an update.
 void note_running(ModelRecord&, const VersionPtr&, TimePoint now);
+// Takes the settings that the running planner really has. Returns whether they change the state.
+bool note_in_force(ModelRecord&, const PlannerConfig&);
 // `jitter` is from 0 to 1, and spreads the retries of models that failed together.
 void note_failure(ModelCandidate&, ModelFailure, TimePoint now, double jitter);
 // Sets what is shown, after any change.

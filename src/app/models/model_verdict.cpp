@@ -95,6 +95,9 @@ ModelVerdict plain_verdict_on(const ModelRecord& record) {
 
 ModelVerdict verdict_on(const ModelRecord& record) {
     ModelVerdict verdict = plain_verdict_on(record);
+    if (record.running && record.changed_over_http)
+        verdict.message += " A change over HTTP overrides this, so its state is " +
+                           std::string{to_string(*record.changed_over_http)} + '.';
     verdict.in_status = record.source == ModelSource::label && (verdict.in_status || verdict.is_warning);
     return verdict;
 }

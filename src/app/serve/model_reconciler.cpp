@@ -82,6 +82,10 @@ void ModelReconciler::tick() {
                      {"the API server does not answer for the namespace " + record.name_space});
         }
     }
+    for (const auto& deployment : parts_.deployments) {
+        if (note_in_force(*table.find(deployment->name()), deployment->service().planner().config()))
+            enqueue(deployment->name());
+    }
     if (parts_.labels != nullptr) watch_labels(*parts_.labels);
     if (std::exchange(records_changed_, false)) reader_.store_records(stored_models_json(table.records()));
     if (!file_is_kept_ && !in_round_ && table.file_is_in_force()) {

@@ -101,6 +101,7 @@ void ModelReconciler::update(ModelRecord& record, ModelCandidate& candidate) {
     }
     if (candidate.failure || !same_annotations(version, record.running)) round_is_due_ = true;
     note_running(record, version, now());
+    note_in_force(record, deployment.service().planner().config());
 }
 
 void ModelReconciler::prepare(ModelRecord& record, const ModelCandidate& candidate) {

@@ -125,6 +125,17 @@ TEST_CASE("models: an entry takes over the workload of a labelled model at once"
     CHECK_FALSE(platform.record("chat").scaling_stopped);
 }
 
+TEST_CASE("models: the state follows a change over HTTP, which needs no alert") {
+    FakePlatform platform{file_with(listed_model("a", "a")), ""};
+    ModelRecord& record = platform.record("a");
+    PlannerConfig planner = platform.config("a").planner;
+    CHECK_FALSE(note_in_force(record, planner));
+    planner.advisory = true;
+    CHECK(note_in_force(record, planner));
+    conclude(record, platform.now);
+    CHECK((record.state == ModelState::advising && !record.scaling_stopped));
+}
+
 TEST_CASE("models: the GPUs that a check finds count against the budget") {
     FakePlatform platform{file_with(listed_model("a", "a")), ""};
     platform.gpus = {{"decode", 4}};
