@@ -45,6 +45,12 @@ double replicas_lost(const std::optional<Pause>& pause, const PerRole<std::int64
     return lost;
 }
 
+bool keeps_at_zero(const std::optional<Pause>& pause, const PerRole<std::int64_t>& counts) {
+    if (!pause) return false;
+    if (!pause->pins()) return counts.prefill == 0 && counts.decode == 0;
+    return pause->pinned.prefill == Replicas{0} || pause->pinned.decode == Replicas{0};
+}
+
 std::string annotation_of(const std::string& object) {
     return "annotation " + std::string{pause_annotation} + " of " + object;
 }
@@ -149,6 +155,7 @@ std::optional<PauseNotice> PauseOrders::judge(Object& object, const Counts& coun
                                             : !object.seen && before.serial == 0;
     if (has_newer_stamp) {
         object.order = sighting.stamp->order;
+        object.by_operator = !is_unknown;
         object.doubt.clear();
     }
     PauseReading reading = PauseReading::ordered;
@@ -166,12 +173,16 @@ std::optional<PauseNotice> PauseOrders::judge(Object& object, const Counts& coun
     if (reading == PauseReading::ordered) {
         if (sighting.value == object.order.value) return std::nullopt;
         object.order = next_order(object.order, sighting.value, now);
+        object.by_operator = marks.writers.by_hand || !marks.writers.by_manifest;
         object.doubt.clear();
         return std::nullopt;
     }
     if (!written && !object.pause_of(object.order.value, now)) return std::nullopt;
     if (sighting.value == object.order.value) object.order.value = before.value;  // the stamp is in doubt too
-    if (reading == PauseReading::doubtful) return settle_doubt(object, counts, now);
+    if (reading == PauseReading::probably_withdrawn &&
+        keeps_at_zero(object.pause_of(object.order.value, now), counts))
+        return withdraw(object, now);
+    if (reading != PauseReading::overwritten) return settle_doubt(object, counts, now);
     if (!object.order.value)
         object.order = next_order({object.order.serial, sighting.value}, std::nullopt, now);
     return PauseNotice{
@@ -180,6 +191,15 @@ std::optional<PauseNotice> PauseOrders::judge(Object& object, const Counts& coun
             " through a rollback, a replacement or a sync. The last pause or resume still applies: " +
             (object.pause_of(object.order.value, now) ? in_quotes(object.order.value.value_or("")) + '.'
                                                       : "no pause.")};
+}
+
+PauseNotice PauseOrders::withdraw(Object& object, TimePoint now) {
+    object.order = next_order(object.order, std::nullopt, now);
+    object.doubt = change_text(object.object, std::nullopt) +
+                   " during an update, a rollback or a replacement. Only a manifest had set it, and it kept "
+                   "the model at 0 replicas, so the pause has ended. To restore it, run dynaplan pause; to "
+                   "confirm, run dynaplan resume.";
+    return {true, object.doubt};
 }
 
 // Takes the reading that removes fewer replicas.
@@ -191,6 +211,7 @@ PauseNotice PauseOrders::settle_doubt(Object& object, const Counts& counts, Time
     const bool taken = lost_if_taken < lost_if_not || (lost_if_taken == lost_if_not && written);
     object.order = next_order(object.order, taken ? value : object.order.value, now);
     if (!object.order.value) object.order.ended = value;
+    if (taken) object.by_operator = false;
     object.doubt = change_text(object.object, value) + " during an update, a rollback or a replacement, so ";
     if (taken) {
         object.doubt +=
@@ -262,6 +283,7 @@ void PauseOrders::accept(const PausePatch& patch) {
     if (patch.order.serial < object.order.serial) return;
     object.role = patch.role;
     object.order = patch.order;
+    object.by_operator = true;
     object.doubt.clear();
 }
 

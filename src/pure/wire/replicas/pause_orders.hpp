@@ -4,6 +4,7 @@
 // ReplicaSet and never removes them there, and `kubectl rollout undo` brings that copy back. `kubectl
 // replace` and `helm upgrade --force` drop annotations. So each order is remembered, and stamped on its
 // object. An operator changes the annotation and leaves the stamp. The other writers change or drop both.
+// An order that only a manifest has given ends when a manifest without it replaces that one.
 //
 // Each object has its own order, and find_pause() combines them. All times are Unix times.
 #pragma once
@@ -79,6 +80,7 @@ private:
 
     Object& object_named(const std::string& name);
     static std::optional<PauseNotice> judge(Object&, const Counts&, TimePoint now);
+    static PauseNotice withdraw(Object&, TimePoint now);
     static PauseNotice settle_doubt(Object&, const Counts&, TimePoint now);
 
     std::vector<std::string> names_;

@@ -53,6 +53,12 @@ PauseReading read_change(const RememberedPause& known, const PauseSighting& now,
         return PauseReading::overwritten;
     if (same_stamp && seen->version == now.version && seen->uid == now.uid) return PauseReading::ordered;
     if (writers.by_rollback) return PauseReading::overwritten;
+    // A manifest without the value has replaced the one that set it. Only a rollback would look the same, and
+    // that changes the template.
+    if (!now.value && !now.stamp && known.follows_manifest()) {
+        const bool same_template = seen && seen->version.digest == now.version.digest;
+        return same_template ? PauseReading::ordered : PauseReading::probably_withdrawn;
+    }
     return now.stamp ? read_beside_stamp(known.order, now, writers) : read_without_stamp(known, now, writers);
 }
 

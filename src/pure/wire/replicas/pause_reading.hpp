@@ -12,7 +12,8 @@ enum class PauseReading : std::uint8_t {
     ordered,
     probably_ordered,  // doubtful only if it would remove replicas
     doubtful,
-    overwritten,  // the remembered order stays
+    probably_withdrawn,  // from the manifest; doubtful unless the pause keeps a role at 0
+    overwritten,         // the remembered order stays
 };
 
 // For an annotation whose value differs from the remembered order.

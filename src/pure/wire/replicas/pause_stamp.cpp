@@ -9,6 +9,8 @@ namespace dynaplan::wire {
 
 namespace {
 
+constexpr std::string_view by_operator = "operator";
+
 void write_order(JsonWriter& w, const PauseOrder& order) {
     w.member("serial", order.serial).member_if("value", order.value).member_if("ended", order.ended);
 }
@@ -64,6 +66,7 @@ std::string pause_record_text(const std::vector<RememberedPause>& pauses) {
         write_order(w, pause.order);
         w.member_if("declared", pause.declared);
         if (!pause.doubt.empty()) w.member("doubt", pause.doubt);
+        if (pause.by_operator) w.member("by", by_operator);
         if (const std::optional<PauseSighting>& seen = pause.seen) {
             w.key("seen").begin_object().member("uid", seen->uid).member_if("value", seen->value);
             write_version(w, seen->version);
@@ -86,6 +89,7 @@ std::vector<RememberedPause> read_pause_record(std::string_view text) {
         if (!name || !role || !order) continue;
         RememberedPause pause{*name, *role, *order, std::nullopt, text_at(item, {"declared"})};
         pause.doubt = text_at(item, {"doubt"}).value_or("");
+        pause.by_operator = text_at(item, {"by"}) == by_operator;
         if (const nlohmann::json* seen = at_path(item, {"seen"})) {
             pause.seen = PauseSighting{text_at(*seen, {"value"}), stamp_in(value_at(*seen, {"stamp"})),
                                        version_in(*seen), text_at(*seen, {"uid"}).value_or("")};

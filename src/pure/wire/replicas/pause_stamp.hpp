@@ -47,6 +47,12 @@ struct RememberedPause {
     std::optional<PauseSighting> seen{};
     std::optional<std::string> declared{};  // the value in the object's manifest, which each sync restores
     std::string doubt{};                    // the warning, if the order may be misread
+    bool by_operator = false;               // a command or an edit by hand gave the order
+
+    // Only the manifest has asked for the order.
+    [[nodiscard]] bool follows_manifest() const {
+        return declared && declared == order.value && !by_operator;
+    }
     bool operator==(const RememberedPause&) const = default;
 };
 // Empty for an empty list.

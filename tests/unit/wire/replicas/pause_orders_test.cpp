@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <random>
+#include <tuple>
 
 #include <doctest/doctest.h>
 
@@ -99,6 +100,55 @@ TEST_CASE("pause orders: a sync of a manifest is no order and starts no fight, b
         rig.chat().annotate(std::nullopt);
         CHECK(rig.look() == "false");
     }
+}
+
+TEST_CASE("pause orders: a replacement ends the pause that a manifest has set") {
+    for (const char* value : {"replicas=0", "replicas=4", "true"}) {
+        for (const bool created_again : {false, true}) {
+            Rig rig{.has_managed_fields = true};
+            rig.chat().annotate(value, {.by_manifest = true});
+            REQUIRE(rig.look() != "false");
+            rig.planner.reset();
+            created_again ? rig.chat().create_again() : rig.chat().replace("1");
+            CHECK(rig.look() == "false");
+            CHECK(!rig.chat().annotation());
+            CHECK(rig.warnings().empty());
+        }
+    }
+}
+
+TEST_CASE("pause orders: a manifest's pause that goes with a new template ends only if it keeps 0 replicas") {
+    for (const auto& [value, replicas, expected] : {std::tuple{"replicas=0", 0, "false"},
+                                                    {"true", 0, "false"},
+                                                    {"replicas=4", 4, "decode=4"},
+                                                    {"true", 4, "true"}}) {
+        for (const bool rolled_back : {false, true}) {
+            Rig rig{.has_managed_fields = true};
+            rig.chat().update("2");
+            rig.chat().annotate(value, {.by_manifest = true});
+            rig.chat().replicas = replicas;
+            rig.look();
+            rolled_back ? rig.chat().undo("1") : rig.chat().replace("3");
+            CHECK(rig.look() == expected);
+            CHECK(rig.warnings().size() == 1);
+        }
+    }
+}
+
+TEST_CASE("pause orders: an operator's pause outlasts a replacement, also if a manifest had the same value") {
+    Rig rig{.has_managed_fields = true};
+    rig.chat().replicas = 0;
+    rig.chat().annotate("decode=0", {.by_manifest = true});
+    rig.look();
+    SUBCASE("by a command") { rig.command("decode=0"); }
+    SUBCASE("by hand") {
+        rig.command("false");
+        rig.chat().annotate("decode=0");
+        rig.look();
+    }
+    rig.planner.reset();
+    rig.chat().replace("1");
+    CHECK(rig.look() == "decode=0");
 }
 
 TEST_CASE("pause orders: without the right to patch, the record alone protects an order") {
