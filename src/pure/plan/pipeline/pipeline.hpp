@@ -21,7 +21,7 @@ class Pipeline final : public ScalingPolicy {
 public:
     explicit Pipeline(const PlannerConfig&);
 
-    [[nodiscard]] std::uint32_t revision() const override { return 20; }
+    [[nodiscard]] std::uint32_t revision() const override { return 21; }
     TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     [[nodiscard]] const PlannerConfig& config() const override { return config_; }
@@ -135,6 +135,7 @@ private:
         const PerRole<Limited>& limited;
     };
     [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
+    void await_source(Seconds elapsed);
     [[nodiscard]] Limited bound_growth(Limited, std::optional<Replicas> scheduled, const Facts&);
     [[nodiscard]] bool has_choice(const TickInput&) const;
     [[nodiscard]] PerRole<Allocated> allocate(const Wishes&, const TickInput&, PerRole<RolePlan>&);
@@ -179,6 +180,7 @@ private:
     std::optional<TimePoint> stalled_since_;  // requests go unserved, and ready engines get none
     double calm_s_ = 0.0;                     // without a breach
     double unseen_ttft_s_ = 0.0;              // measured TTFT less the estimate from FPMs
+    double source_awaited_s_ = 0.0;           // without a count of requests, up to the patience
     struct Surveyed {
         std::optional<TimePoint> at;
         RecentValues ttft_ms;
@@ -198,7 +200,7 @@ void Pipeline::archive(PolicySection section, Archive& a) {
             a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
               acknowledged_after_, ttft_audit_, itl_audit_);
             return a.added(evidence_, gone, empty_at_, calm_s_, unseen_ttft_s_, growth_, stalled_since_,
-                           absence_);
+                           absence_, source_awaited_s_);
     }
 }
 

@@ -32,6 +32,12 @@ bool shows_late(const Measurement& c, double late) {
            2.0 * (own.ttft + own.itl + ratio(c.work.unavoidable_requests, c.work.requests)) > late;
 }
 
+// With throughput scaling, a reading that fails is repeated only after an interval.
+double source_patience_s(const PlannerConfig& config) {
+    return wake_grace_s +
+           (config.enable_throughput_scaling ? config.throughput_adjustment_interval.count() : 0.0);
+}
+
 }  // namespace
 
 bool Pipeline::observe_unserved(const UnservedObserved& e, TimePoint now) {
@@ -46,7 +52,15 @@ std::optional<bool> Pipeline::can_wake(const RoleTick& tick) const {
     if (tick.desired() == Replicas{0} && tick.now - evidence_.can_wake_since() < Seconds{wake_grace_s})
         return std::nullopt;
     if (evidence_.can_wake()) return evidence_.can_wake();
-    return traffic_.counts_requests() ? std::optional{true} : std::nullopt;
+    if (traffic_.counts_requests()) return true;
+    const bool has_no_source =
+        tick.desired() == Replicas{0} && source_awaited_s_ >= source_patience_s(config_);
+    return has_no_source ? std::optional{false} : std::nullopt;
+}
+
+void Pipeline::await_source(Seconds elapsed) {
+    const double awaited_s = std::min(source_awaited_s_ + elapsed.count(), source_patience_s(config_));
+    source_awaited_s_ = traffic_.counts_requests() ? 0.0 : awaited_s;
 }
 
 // With two roles, either may have caused a late first token. It is held against the one whose FPMs show more.

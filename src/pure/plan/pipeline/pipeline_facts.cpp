@@ -86,6 +86,7 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Repo
         }
         apply_targets();
         evidence_.close(work, in.now, config_);
+        if (whole) await_source(elapsed);
         const bool stalled = work[roles_.front()].passes <= 0.0 && requested(in) && empty_at_ < measured_at_;
         stalled_since_ = stalled ? std::optional{stalled_since_.value_or(in.now)} : std::nullopt;
     }

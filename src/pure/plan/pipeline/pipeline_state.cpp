@@ -78,6 +78,7 @@ void Pipeline::observe_traffic(const Reading<Traffic>& reading, Seconds window) 
 void Pipeline::resume() {
     resumed_ = true;
     ordered_at_.reset();
+    source_awaited_s_ = 0.0;
     evidence_.resume();
     growth_.resume();
     for (const Role role : roles_) {
