@@ -108,14 +108,12 @@ void FleetDriver::reconcile() {
     if (unsettled_ && unsettled_->retry_at <= service_.now()) settle(open->decision_id, unsettled_->applied);
 }
 
-bool FleetDriver::grows_past_budget(const port::FleetTargets& targets) const {
+bool FleetDriver::exceeds_budget(const port::FleetTargets& targets) const {
     const PlannerConfig& config = service_.planner().config();
-    bool grows = false;
     double gpus = 0.0;
     double watts = 0.0;
     for (std::size_t i = 0; i < targets.size(); ++i) {
         const port::FleetTarget& now = observed_[i];
-        grows = grows || targets[i].replicas > now.replicas;
         const auto replicas =
             static_cast<double>(targets[i].replicas.value_or(now.replicas.value_or(Replicas{0})).count());
         const auto stated = config.pools.empty() ? std::nullopt : config.pools[i].gpus;
@@ -125,7 +123,14 @@ bool FleetDriver::grows_past_budget(const port::FleetTargets& targets) const {
     const bool over_gpus = config.max_gpu_budget >= 0 && gpus > static_cast<double>(config.max_gpu_budget);
     const bool over_watts = config.enable_power_awareness && config.total_gpu_power_limit &&
                             watts > static_cast<double>(*config.total_gpu_power_limit);
-    return grows && (over_gpus || over_watts);
+    return over_gpus || over_watts;
+}
+
+bool FleetDriver::raises(const port::FleetTargets& targets) const {
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+        if (targets[i].replicas > observed_[i].replicas) return true;
+    }
+    return false;
 }
 
 bool FleetDriver::lowers(const port::FleetTargets& targets) const {
@@ -135,13 +140,31 @@ bool FleetDriver::lowers(const port::FleetTargets& targets) const {
     return false;
 }
 
-bool FleetDriver::changes_paused_role(const port::FleetTargets& targets) const {
-    const PerRole<bool>& paused = service_.planner().config().paused;
+// The decision may be older than the pause. A paused role keeps its counts. A pinned one moves towards its
+// pin, and goes below it only as far as a budget demands.
+bool FleetDriver::breaks_pause(Role role, const port::FleetTargets& targets) const {
+    const plan::Planner& planner = service_.planner();
+    const ReplicaLimits& limits = planner.limits();
+    bool changes = false;
+    Replicas before{0};
+    Replicas after{0};
+    Replicas within_limits{0};  // of `before`
     for (std::size_t i = 0; i < targets.size(); ++i) {
-        if (paused[targets[i].role] && targets[i].replicas && targets[i].replicas != observed_[i].replicas)
-            return true;
+        const port::FleetTarget& target = targets[i];
+        if (target.role != role) continue;
+        const Replicas now = observed_[i].replicas.value_or(Replicas{0});
+        const auto limit = target.pool.empty() ? limits.role[role] : count_of(limits.pools, target.pool);
+        changes = changes || target.replicas.value_or(now) != now;
+        before = before + now;
+        after = after + target.replicas.value_or(now);
+        within_limits = within_limits + std::min(now, limit.value_or(now));
     }
-    return false;
+    if (planner.config().paused[role]) return changes;
+    const std::optional<Replicas>& pin = service_.pinned[role];
+    if (!pin || !changes) return false;
+    // Large replicas of one pool go before the smaller ones of another fit.
+    const bool makes_room = !planner.config().pools.empty() && exceeds_budget(observed_);
+    return after > std::max(*pin, before) || (after < std::min(*pin, within_limits) && !makes_room);
 }
 
 void FleetDriver::apply(const decision::DecisionRecord& record) {
@@ -153,7 +176,8 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
     const auto outdated = [this, inherited, targets]() -> std::optional<port::FleetOutcome> {
         if (inherited && lowers(targets))
             return {{Kind::failed, "it predates this leader and would remove replicas"}};
-        if (changes_paused_role(targets)) return {{Kind::not_ready, "Scaling is paused."}};
+        if (breaks_pause(Role::prefill, targets) || breaks_pause(Role::decode, targets))
+            return {{Kind::not_ready, "Scaling is paused."}};
         return std::nullopt;
     };
     bool costs_known = !inherited;
@@ -171,7 +195,7 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
     if (record.pools.size() != pools || std::cmp_not_equal(std::ranges::count_if(targets, has_count), pools))
         return finish(id, {Kind::failed, "it was made for another list of pools"});
     if (const auto dropped = outdated()) return finish(id, *dropped);
-    if (!costs_known && grows_past_budget(targets))
+    if (!costs_known && raises(targets) && exceeds_budget(targets))
         return finish(id, {Kind::failed, "it exceeds the budget at the current cost of a replica"});
     applying_ = true;
     const auto same_term = [this, term = term_] { return active() && term == term_; };

@@ -56,9 +56,10 @@ private:
     [[nodiscard]] port::FleetTargets targets_of(std::optional<Replicas> prefill,
                                                 std::optional<Replicas> decode, const PoolCounts&) const;
     [[nodiscard]] std::optional<port::FleetRefusal> refusal_of(const port::FleetTargets&) const;
-    [[nodiscard]] bool grows_past_budget(const port::FleetTargets&) const;
+    [[nodiscard]] bool exceeds_budget(const port::FleetTargets&) const;
+    [[nodiscard]] bool raises(const port::FleetTargets&) const;
     [[nodiscard]] bool lowers(const port::FleetTargets&) const;
-    [[nodiscard]] bool changes_paused_role(const port::FleetTargets&) const;
+    [[nodiscard]] bool breaks_pause(Role, const port::FleetTargets&) const;
     void apply(const decision::DecisionRecord&);
     void finish(DecisionId, const port::FleetOutcome&);
     void settle(DecisionId, bool applied);

@@ -156,6 +156,8 @@ public:
     std::function<Result<void>(std::vector<std::pair<std::string, FieldValue>>&)> fit_to_budget;
     // Runs before that, and may replace or refuse the change. Empty: changes apply as they are.
     std::function<Result<void>(std::vector<std::pair<std::string, FieldValue>>&)> rewrite_change;
+    // The counts that a pause has pinned. The configuration has each as the minimum and the maximum.
+    PerRole<std::optional<Replicas>> pinned{};
     // Called at the end of each call above that fed the core. FPMs that cause no effect and do not move
     // next_wake() share one call per millisecond.
     std::function<void()> on_change;

@@ -108,6 +108,27 @@ TEST_CASE("fleet driver: a pause stops a decision that has not been written yet"
     CHECK(rig.fleet.orders.at(1).may_write());
 }
 
+TEST_CASE("fleet driver: a pinned role moves towards its pin, and below it only for a budget") {
+    DriverRig rig;
+    rig.run_until_order();
+    const auto passes = [&rig](std::int64_t from, std::int64_t pin) {  // the order is for 1 replica
+        rig.replicas = Replicas{from};
+        rig.observe();
+        rig.service.pinned.decode = Replicas{pin};
+        return rig.fleet.orders.at(0).may_write();
+    };
+    CHECK(passes(0, 1));
+    CHECK(passes(0, 6));
+    CHECK(passes(6, 0));
+    CHECK_FALSE(passes(0, 0));
+    CHECK_FALSE(passes(6, 6));
+    CHECK_FALSE(passes(6, 2));
+    rig.service.take(ReplicaLimits{.role = {std::nullopt, Replicas{2}}});
+    CHECK_FALSE(passes(6, 6));
+    rig.service.take(ReplicaLimits{.role = {std::nullopt, Replicas{1}}});
+    CHECK(passes(6, 6));
+}
+
 TEST_CASE("fleet driver: a paused role does not stop the decisions of the other role") {
     PlannerConfig config = decode_config();
     config.mode = Mode::disagg;

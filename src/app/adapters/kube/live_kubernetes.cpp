@@ -177,7 +177,6 @@ private:
             driver_->observe(read);
         };
         callbacks.on_fresh_graph = [this](const wire::WorkerGraph& graph) { pauses_.observe(graph); };
-        callbacks.pause = [this] { return pauses_.in_force(); };
         callbacks.on_remark = [this](const std::string& remark) { log_(true, remark); };
         callbacks.on_scaled = [this](const std::string& pool, const wire::PoolChange& change) {
             record(events_->scaled(change.role, pool, change.from, change.to));

@@ -1,7 +1,6 @@
 #include "connector/kube/kube_fleet.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "connector/kube/clocks.hpp"
@@ -52,20 +51,6 @@ bool KubeFleet::passes(const port::FleetTargets& targets, const wire::WorkerGrap
         const Replicas desired{pool != nullptr ? pool->replicas : 0};
         if (target.replicas.value_or(desired) == desired) return true;
         return target.replicas > desired ? options_.grow_when_not_ready : options_.shrink_when_not_ready;
-    });
-}
-
-// The decision may be older than the pause. Only a change towards a pinned count passes.
-bool KubeFleet::breaks_pause(const wire::Pause& pause, const std::vector<wire::PoolChange>& changes) const {
-    PerRole<Replicas> before;
-    for (const Part& part : parts_) before[part.role] = before[part.role] + part.inventory.expected();
-    PerRole<Replicas> after = before;
-    for (const wire::PoolChange& change : changes)
-        after[change.role] = after[change.role] + change.to - change.from;
-    return std::ranges::any_of(changes, [&](const wire::PoolChange& change) {
-        const std::optional<Replicas>& pin = pause.pinned[change.role];
-        return !pin ||
-               std::abs((after[change.role] - *pin).count()) > std::abs((before[change.role] - *pin).count());
     });
 }
 
@@ -152,8 +137,6 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
         return finish(Kind::not_ready, why_not_ready(subject(), graph));
     auto changes = wire::changes_for(graph, targets_in(graph));
     if (!changes) return finish(Kind::failed, wire::text_of(changes.error()));
-    const std::optional<wire::Pause> pause = callbacks_.pause ? callbacks_.pause() : std::nullopt;
-    if (pause && breaks_pause(*pause, *changes)) return finish(Kind::not_ready, pause->message);
     work_->scaling.emplace(source_->address(), std::move(*changes));
     if (work_->scaling->state() == wire::GraphScaling::State::writing) return send();
     if (work_->report.empty())
@@ -163,7 +146,8 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
 
 void KubeFleet::send() {
     const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
-    patch_pods(options_.workloads.pod_deletion_cost ? deletion_costs(next) : std::vector<wire::KubeCall>{});
+    const bool ranks_pods = options_.workloads.pod_deletion_cost && work_->order.may_write();
+    patch_pods(ranks_pods ? deletion_costs(next) : std::vector<wire::KubeCall>{});
 }
 
 // Deletion costs are only a preference, so a failure is a warning.

@@ -93,8 +93,6 @@ public:
         std::function<void(const std::string& pool, const wire::PoolChange&)> on_scaled{};
         // After each read and at each poll, before the inventory is told.
         std::function<void(const wire::WorkerGraph&)> on_fresh_graph{};
-        // The pause in force, which is asked for before each write.
-        std::function<std::optional<wire::Pause>()> pause{};
         // Before each inventory.
         std::function<void(const port::ModelPods&)> on_pods{};
     };
@@ -197,7 +195,6 @@ private:
         return options_.workloads.any() ? "the workload" : "the graph";
     }
     [[nodiscard]] bool passes(const port::FleetTargets&, const wire::WorkerGraph&) const;
-    [[nodiscard]] bool breaks_pause(const wire::Pause&, const std::vector<wire::PoolChange>&) const;
     [[nodiscard]] const port::FleetTarget* costlier_target();
 
     net::KubeClient& client_;

@@ -110,7 +110,11 @@ void Pauses::refresh() {
     if (!wanted && !before_) return;
     const PlannerConfig base = configured();
     if (!wanted) {
-        if (!move_to(base)) return;  // its minimum does not fit a shared budget yet
+        const auto pinned = std::exchange(service_.pinned, {});
+        if (!move_to(base)) {  // its minimum does not fit a shared budget yet
+            service_.pinned = pinned;
+            return;
+        }
         before_.reset();
         current_.reset();
         return;
@@ -122,6 +126,7 @@ void Pauses::refresh() {
         wanted->unreadable = true;
         wanted->pinned = {};
     }
+    service_.pinned = wanted->pinned;
     current_ = std::move(wanted);
     if (!config || !move_to(*config)) static_cast<void>(move_to(plainly_paused(base)));
 }
