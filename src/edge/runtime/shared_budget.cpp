@@ -84,20 +84,23 @@ void SharedBudget::observe_leaders() {
 }
 
 Result<void> SharedBudget::regroup(budget::ArbiterConfig config) {
-    const std::vector<std::string> before = arbiter_.config().names;
+    std::map<std::string_view, std::size_t> before;  // valid until the arbiter regroups
+    for (std::size_t i = 0; i < seats_.size(); ++i) before.emplace(arbiter_.config().names[i], i);
     std::vector<std::optional<std::size_t>> from;
+    std::vector<bool> stays(seats_.size());
     for (const std::string& name : config.names) {
-        const auto same = std::ranges::find(before, name);
-        from.push_back(same == before.end() ? std::nullopt
-                                            : std::optional{static_cast<std::size_t>(same - before.begin())});
+        const auto same = before.find(name);
+        from.push_back(same == before.end() ? std::nullopt : std::optional{same->second});
+        if (same != before.end()) stays[same->second] = true;
     }
+    const bool renames = awaits_renamed();
     for (std::size_t i = 0; i < seats_.size(); ++i)
-        seats_[i].earlier_limit = std::min(arbiter_.limit(static_cast<std::int64_t>(i)), ceiling(i));
+        seats_[i].earlier_limit = std::min(arbiter_.limit(static_cast<std::int64_t>(i)), ceiling(i, renames));
     quotas_changed_ = quotas_changed_ || config.quotas != arbiter_.config().quotas;
     if (auto taken = arbiter_.regroup(std::move(config), from); !taken) return taken;
     bool removes = false;
     for (std::size_t i = 0; i < seats_.size(); ++i) {
-        if (std::ranges::count(from, std::optional{i}) > 0) continue;
+        if (stays[i]) continue;
         refuse_proposals(seats_[i].member.service);
         removes = true;
     }
@@ -110,8 +113,10 @@ Result<void> SharedBudget::regroup(budget::ArbiterConfig config) {
     return {};
 }
 
-Gpus SharedBudget::ceiling(std::size_t member) const {
-    if (std::ranges::none_of(seats_, &Seat::may_be_renamed)) return budget::unlimited_gpus;
+bool SharedBudget::awaits_renamed() const { return std::ranges::any_of(seats_, &Seat::may_be_renamed); }
+
+Gpus SharedBudget::ceiling(std::size_t member, bool renames) const {
+    if (!renames) return budget::unlimited_gpus;
     return std::max(seats_[member].earlier_limit, arbiter_.held(static_cast<std::int64_t>(member)));
 }
 
@@ -186,7 +191,8 @@ budget::Permission SharedBudget::permission_for(std::size_t member, const std::v
     const Gpus targets = std::accumulate(of_parts.begin(), of_parts.end(), Gpus{0});
     const auto number = static_cast<std::int64_t>(member);
     if (targets > arbiter_.held(number) && arbiter_.settled()) {
-        if (targets > ceiling(member) || split_.pauses_growth(now())) return budget::Permission::settling;
+        if (targets > ceiling(member, awaits_renamed()) || split_.pauses_growth(now()))
+            return budget::Permission::settling;
         // Another deployment may hold more than its limit, with replicas that the arbiter did not grant.
         Gpus all = targets - arbiter_.held(number);
         for (std::int64_t i = 0; i < std::ssize(seats_); ++i) all = all + arbiter_.held(i);
@@ -227,12 +233,13 @@ void SharedBudget::hand_on_soon() {
 // Lower limits first: whoever looks at the planners finds the budget kept.
 void SharedBudget::hand_on() {
     if (!arbiter_.settled()) return;
+    const bool renames = awaits_renamed();
     for (const bool lower : {true, false}) {
-        for (std::size_t i = 0; i < seats_.size(); ++i) hand_on_to(i, lower);
+        for (std::size_t i = 0; i < seats_.size(); ++i) hand_on_to(i, ceiling(i, renames), lower);
     }
 }
 
-void SharedBudget::hand_on_to(std::size_t member, bool lower) {
+void SharedBudget::hand_on_to(std::size_t member, Gpus most, bool lower) {
     constexpr Gpus field_most{1'000'000'000};  // of max_gpu_budget
     const Seat& seat = seats_[member];
     Service* const service = seat.member.service;
@@ -240,7 +247,7 @@ void SharedBudget::hand_on_to(std::size_t member, bool lower) {
     const plan::Planner& planner = service->planner();
     const bool quotas = !arbiter_.config().quotas.empty();
     if (planner.config().measure_only || (quotas && ask(member) == nullptr)) return;
-    Gpus limit = std::min(arbiter_.limit(static_cast<std::int64_t>(member)), ceiling(member));
+    Gpus limit = std::min(arbiter_.limit(static_cast<std::int64_t>(member)), most);
     const bool missing = budget::any_workload_missing(planner);
     ReplicaLimits limits;
     // A planner accepts no limit below its minimum, and orders nothing for a missing workload.

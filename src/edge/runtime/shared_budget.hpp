@@ -116,7 +116,8 @@ private:
         double rps_per_gpu = 1.0;
         Leader leader = Leader::unknown;
     };
-    [[nodiscard]] Gpus ceiling(std::size_t member) const;
+    [[nodiscard]] bool awaits_renamed() const;
+    [[nodiscard]] Gpus ceiling(std::size_t member, bool renames) const;
     [[nodiscard]] TimePoint clock_now() const { return parts_.clock.now(); }
     [[nodiscard]] bool update_ask(std::size_t member);
     [[nodiscard]] bool ranks_last(const Seat&) const;
@@ -140,7 +141,7 @@ private:
     budget::Answer call(budget::Call);
     void hand_on_soon();
     void hand_on();
-    void hand_on_to(std::size_t member, bool lower);
+    void hand_on_to(std::size_t member, Gpus most, bool lower);
 
     budget::Arbiter arbiter_;
     std::vector<Seat> seats_;
