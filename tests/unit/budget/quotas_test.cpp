@@ -198,7 +198,6 @@ TEST_CASE("quotas: more models, minimums and values do not raise the share of a 
         tenants.run();
         CHECK(tenants.held("greedy") == unit * (1 + weight));
         tenants.asks[0][0].role.decode->wanted = Replicas{unit * weight + dice.below(5)};
-        tenants.asks[0][0].role.decode->present = Replicas{1};
         tenants.run();
         tenants.now += Seconds{2000.0};  // those that wait get their turns
         tenants.run();
