@@ -150,6 +150,7 @@ budget::Answer SharedBudget::call(budget::Call call) {
     const std::size_t first = answer.lines.size() - answer.grants.size();
     for (std::size_t i = 0; i < answer.grants.size(); ++i)
         seats_[static_cast<std::size_t>(answer.grants[i].deployment)].grant = answer.lines[first + i];
+    note_takers(answer.grants);
     if (!answer.grants.empty()) hand_on_soon();
     return answer;
 }
@@ -250,10 +251,10 @@ void SharedBudget::hand_on_to(std::size_t member, Gpus most, bool lower) {
     Gpus limit = std::min(arbiter_.limit(static_cast<std::int64_t>(member)), most);
     const bool missing = budget::any_workload_missing(planner);
     ReplicaLimits limits;
-    // A planner accepts no limit below its minimum, and orders nothing for a missing workload.
-    if (missing || quotas) {
+    // A planner accepts no limit below its minimum, and orders nothing for a missing or paused workload.
+    if (missing || quotas || planner.paused(Role::prefill) || planner.paused(Role::decode)) {
         const Gpus minimum = minimum_of(planner, planner.config());
-        if (!missing) limits = replica_limits(member, limit, minimum);
+        if (quotas && !missing) limits = replica_limits(member, limit, minimum);
         limit = std::max(limit, minimum);
     }
     limit = std::min({limit, seat.member.most.value_or(field_most), field_most});

@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -77,9 +78,10 @@ public:
     [[nodiscard]] std::optional<Gpus> wanted(std::size_t member) const;
     // What the quotas would allow it if it were alone; empty if they set no limit.
     [[nodiscard]] std::optional<Gpus> most_by_quotas(std::size_t member) const;
-    // What an operator has to correct: a type without a budget, or a minimum that the quotas do not allow.
+    // What an operator has to correct: a type without a budget, a minimum that the quotas do not allow, or
+    // needed GPUs that went to others.
     [[nodiscard]] std::vector<std::string> problems(std::size_t member) const;
-    // Those, and the quotas that keep it from growing.
+    // Those, the quotas that keep it from growing, and who got its reserve.
     [[nodiscard]] std::vector<std::string> warnings(std::size_t member) const;
     // The arbiter's last word on a member, as JSON; empty while there was none.
     [[nodiscard]] const std::string& last_grant(std::size_t member) const { return seats_[member].grant; }
@@ -115,6 +117,7 @@ private:
         bool deferred = false;        // its last proposal, for a higher limit
         double rps_per_gpu = 1.0;
         Leader leader = Leader::unknown;
+        std::set<std::string> takers;  // who got its GPUs, while it has less than it wants
     };
     [[nodiscard]] bool awaits_renamed() const;
     [[nodiscard]] Gpus ceiling(std::size_t member, bool renames) const;
@@ -128,6 +131,9 @@ private:
     [[nodiscard]] std::vector<budget::Scope> scopes_of(const Member&) const;
     [[nodiscard]] bool knows_parts(const Seat&) const;
     void add_types(const Member&, const budget::Scope&, budget::Ask&) const;
+    void note_takers(const budget::Grants&);
+    [[nodiscard]] std::set<std::string> takers_in(const budget::Grants&, std::int64_t giver) const;
+    void add_takers(std::size_t member, bool of_need, std::vector<std::string>&) const;
     void add_shortages(std::size_t member, bool of_minimum, std::vector<std::string>&) const;
     [[nodiscard]] ReplicaLimits replica_limits(std::size_t member, Gpus limit, Gpus minimum) const;
     [[nodiscard]] Leader leader_of(std::size_t member) const;

@@ -61,6 +61,44 @@ double rps_per_gpu(const Service& service, double before) {
     return std::isfinite(now) && (now > same_factor * before || same_factor * now < before) ? now : before;
 }
 
+// The replicas that a role's needs include whatever its load is. With pools, they include the minimum.
+Replicas stated_replicas(const PlannerConfig& config, Role role, const Stages& stages) {
+    const Replicas scheduled = stages.schedule ? stages.schedule->replicas : Replicas{0};
+    if (config.pools.empty()) return scheduled;
+    Replicas of_pools{0};
+    for (const PoolConfig& pool : config.pools) {
+        if (pool.role == role) of_pools = of_pools + Replicas{pool.min_replicas};
+    }
+    return std::max({scheduled, config.minimum(role), of_pools});
+}
+
+// As in budget::RoleAsk. The load counts with its margin, so that one low estimate costs no replica.
+std::optional<Replicas> load_within(const budget::RoleAsk& ask, const Service& service, Role role) {
+    const auto& report = service.diagnostics();
+    if (!report) return std::nullopt;
+    const std::optional<RoleWhy>& why = report->why.role[role];
+    if (!why || !why->stages) return std::nullopt;
+    const Stages& stages = *why->stages;
+    const auto stated =
+        static_cast<double>(stated_replicas(service.planner().config(), role, stages).count());
+    if (stated <= 0.0) return std::nullopt;
+    const Replicas all = ask.present.value_or(ask.wanted);
+    if (!stages.demand.load) return std::min(all, ask.running);
+    const double needed = std::ceil((*stages.demand.load + stages.demand.margin.value_or(0.0)) /
+                                    stages.capacity.utilization.value_or(1.0));
+    if (!(needed < stated)) return std::nullopt;
+    return Replicas{std::llround(std::ceil(static_cast<double>(all.count()) * needed / stated))};
+}
+
+// A paused role starts no replica, so the rest of its minimum is free until the pause ends.
+void lend_minimum(Role role, const budget::ScopeCounts& counts, budget::Ask& ask) {
+    std::optional<budget::RoleAsk>& own = ask.role[role];
+    if (!own || own->minimum <= own->target) return;
+    ask.paused_minimum =
+        ask.paused_minimum + counts.real_gpus(role, own->minimum) - counts.real_gpus(role, own->target);
+    own->minimum = own->target;
+}
+
 }  // namespace
 
 // Advice may never be followed, so it gets only the GPUs that no deployment would order.
@@ -91,6 +129,8 @@ bool SharedBudget::update_wants(const Seat& seat, const Part& part, budget::Ask&
             for (std::optional<Replicas>* tier : {&own->present, &own->forecast})
                 *tier = std::min(tier->value_or(own->wanted), own->target);
         }
+        if (!arbiter_.config().quotas.namespaces.empty())
+            own->load = load_within(*own, *seat.member.service, role);
         ask.terminating = ask.terminating + counts.use(role).terminating;
     }
     return true;
@@ -228,6 +268,9 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat, Part& part) const {
             r.target = std::max(r.target, counts.ordered(role, *ordered).value_or(Replicas{0}));
         if (!unsure || decided->state == DecisionState::failed) continue;
         r.target = std::max(r.target, counts.ordered(role, *decided).value_or(Replicas{0}));
+    }
+    for (const Role role : counts.roles()) {
+        if (planner.paused(role)) lend_minimum(role, counts, ask);
     }
     if (!update_wants(seat, part, ask)) return std::nullopt;
     ask.most = seat.member.most;

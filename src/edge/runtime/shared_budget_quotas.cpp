@@ -1,5 +1,6 @@
 // What quotas add to the shared budget: the types of a planner's GPUs, limits in replicas, and warnings.
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include <fmt/format.h>
@@ -64,6 +65,22 @@ std::string budgets_text(const budget::ArbiterConfig& config, const budget::Ask&
     if (config.most < budget::unlimited_gpus)
         names.push_back(fmt::format("max_gpu_budget is {}", config.most.count()));
     return fmt::format("{}", fmt::join(names, ", "));
+}
+
+std::string names_text(const std::set<std::string>& names) {
+    constexpr std::ptrdiff_t most_named = 3;
+    const std::ptrdiff_t more = std::max<std::ptrdiff_t>(0, std::ssize(names) - most_named);
+    return fmt::format("{}{}", fmt::join(names.begin(), std::prev(names.end(), more), ", "),
+                       more > 0 ? fmt::format(" and {} more", more) : "");
+}
+
+bool is_cut(const budget::Grant& grant) {
+    return grant.limit < std::min({grant.before, grant.held, grant.wanted});
+}
+
+bool gains(const budget::Grant& grant) {
+    return grant.standing == budget::Standing::waiting ||
+           std::min(grant.limit, std::max(grant.wanted, grant.held)) > grant.before;
 }
 
 }  // namespace
@@ -152,6 +169,59 @@ std::optional<Gpus> SharedBudget::most_by_quotas(std::size_t member) const {
     return most < budget::unlimited_gpus ? std::optional{most} : std::nullopt;
 }
 
+std::set<std::string> SharedBudget::takers_in(const budget::Grants& grants, std::int64_t giver) const {
+    std::set<std::string> takers;
+    for (const budget::Grant& grant : grants) {
+        if (grant.deployment == giver || !gains(grant)) continue;
+        const auto taker = static_cast<std::size_t>(grant.deployment);
+        std::string name = arbiter_.config().names[taker];
+        if (!arbiter_.config().quotas.namespaces.empty())
+            name += " in the namespace " + seats_[taker].member.name_space;
+        takers.insert(std::move(name));
+    }
+    return takers;
+}
+
+void SharedBudget::note_takers(const budget::Grants& grants) {
+    budget::Grants standing;  // of all, once they are needed
+    for (const budget::Grant& grant : grants) {
+        Seat& seat = seats_[static_cast<std::size_t>(grant.deployment)];
+        const auto satisfied = [](const budget::Grant& part) { return part.limit >= part.wanted; };
+        if (!seat.takers.empty() && std::ranges::all_of(arbiter_.parts(grant.deployment), satisfied))
+            seat.takers.clear();
+        if (!is_cut(grant)) continue;
+        std::set<std::string> takers = takers_in(grants, grant.deployment);
+        // A deployment that was waiting already gets no new grant until the GPUs are free.
+        if (takers.empty() && standing.empty()) {
+            for (std::int64_t i = 0; i < std::ssize(seats_); ++i)
+                std::ranges::move(arbiter_.parts(i), std::back_inserter(standing));
+        }
+        seat.takers.merge(takers.empty() ? takers_in(standing, grant.deployment) : std::move(takers));
+    }
+}
+
+void SharedBudget::add_takers(std::size_t member, bool of_need, std::vector<std::string>& out) const {
+    const Seat& seat = seats_[member];
+    if (seat.takers.empty() || ask(member) == nullptr) return;
+    const budget::Grants grants = arbiter_.parts(static_cast<std::int64_t>(member));
+    bool lacks_need = false;
+    const budget::Ask* lacking = nullptr;
+    for (std::size_t k = 0; k < grants.size() && !lacks_need; ++k) {
+        if (grants[k].standing != budget::Standing::outranked) continue;
+        lacking = &seat.parts.at(k).real_ask;
+        lacks_need = grants[k].limit < budget::present_of(*lacking);
+    }
+    if (lacking == nullptr || lacks_need != of_need) return;
+    const std::string takers = names_text(seat.takers);
+    if (of_need) {
+        out.push_back(
+            fmt::format("GPUs that the model needs went to {} ({}); raise the budget or the weight.", takers,
+                        budgets_text(arbiter_.config(), *lacking)));
+    } else {
+        out.push_back(fmt::format("GPUs that the model kept in reserve went to {}.", takers));
+    }
+}
+
 void SharedBudget::add_shortages(std::size_t member, bool of_minimum, std::vector<std::string>& out) const {
     if (arbiter_.config().quotas.empty() || ask(member) == nullptr) return;
     const budget::Grants grants = arbiter_.parts(static_cast<std::int64_t>(member));
@@ -179,6 +249,7 @@ std::vector<std::string> SharedBudget::problems(std::size_t member) const {
     constexpr std::size_t longest_type = 100;
     std::vector<std::string> out;
     add_shortages(member, true, out);
+    add_takers(member, true, out);
     const Member& own = seats_[member].member;
     const budget::Quotas& quotas = arbiter_.config().quotas;
     if (quotas.types.empty() || own.service == nullptr || ask(member) == nullptr) return out;
@@ -211,6 +282,7 @@ std::vector<std::string> SharedBudget::problems(std::size_t member) const {
 std::vector<std::string> SharedBudget::warnings(std::size_t member) const {
     std::vector<std::string> out = problems(member);
     add_shortages(member, false, out);
+    add_takers(member, false, out);
     return out;
 }
 

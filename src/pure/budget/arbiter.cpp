@@ -13,7 +13,7 @@ namespace dynaplan::budget {
 
 namespace {
 
-constexpr std::uint32_t state_version = 3;  // 1 has no length prefixes; 2 differs only in the rules
+constexpr std::uint32_t state_version = 4;  // 1 has no length prefixes; 2 and 3 differ in the rules
 
 std::string plain(Gpus n) { return std::to_string(n.count()); }
 
@@ -121,9 +121,11 @@ Gpus Arbiter::minimum(std::size_t i) const {
     return seats_[i].asked ? minimum_of(seats_[i].ask) : config_.minimum[i];
 }
 
+// They must also fit when all pauses have ended.
 std::vector<Gpus> Arbiter::minimums() const {
     std::vector<Gpus> all(config_.names.size());
-    for (std::size_t i = 0; i < seats_.size(); ++i) all[owner(i)] = all[owner(i)] + minimum(i);
+    for (std::size_t i = 0; i < seats_.size(); ++i)
+        all[owner(i)] = all[owner(i)] + minimum(i) + seats_[i].ask.paused_minimum;
     return all;
 }
 

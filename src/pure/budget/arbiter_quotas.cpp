@@ -120,7 +120,9 @@ void Arbiter::add_bids(std::size_t i, bool starving, std::vector<Bid>& bids) con
         const plan::Claim& claim = claims[k];
         const double kept =
             stays ? claim.held : std::min({amount(own->last) * claim.replica, claim.held, claim.all()});
-        bids.push_back({i, claim, kept, turns[k++], ask.fixed && ask.value == 0.0});
+        const LoadGpus load = load_of(*own);
+        bids.push_back({i, claim, kept, turns[k++], ask.fixed && ask.value == 0.0, amount(load.present),
+                        amount(load.forecast)});
         unassigned -= kept;
     }
     // As in divide(), a deployment that grows may have the GPUs of its terminating replicas once more.

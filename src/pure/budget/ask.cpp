@@ -51,6 +51,15 @@ Gpus present_of(const Ask& ask) {
     return std::min(all, wanted_of(ask));
 }
 
+LoadGpus load_of(const RoleAsk& r) {
+    // An unknown load may need all that serves it.
+    const Replicas unknown = r.wanted > r.minimum ? r.wanted : r.running;
+    const Replicas present = r.load.value_or(r.present.value_or(unknown));
+    // A forecast includes `present`, so only what exceeds that is known to come from requests.
+    const Replicas forecast = r.forecast > r.present ? r.forecast.value_or(present) : present;
+    return {product(present, r.each), product(std::max(present, forecast), r.each)};
+}
+
 std::vector<plan::Claim> claims_of(const Ask& ask, Gpus floor) {
     std::vector<plan::Claim> claims;
     for (const Role role : all_roles) {

@@ -24,12 +24,13 @@ struct RoleAsk {
     // The parts of `wanted` that its load needs now and soon. Empty: all.
     std::optional<Replicas> present{};
     std::optional<Replicas> forecast{};
-    Replicas last{1};  // makes up the role's last replica, which no quota takes away
+    Replicas last{1};                // makes up the role's last replica, which no quota takes away
+    std::optional<Replicas> load{};  // the part of `present` without schedules and minimums. Empty: all
     bool operator==(const RoleAsk&) const = default;
     template <class Archive>
     void archive(Archive& a) {
         a(each, minimum, wanted, running, target);
-        a.added(present, forecast, last);
+        a.added(present, forecast, last, load);
     }
 };
 
@@ -49,11 +50,12 @@ struct Ask {
     std::string gpu_type{};  // as the quotas list it; empty if they list none
     std::string name_space{};
     std::vector<std::pair<std::string, Gpus>> other_types{};  // that its old pods hold during an update
+    Gpus paused_minimum{};  // the part of its minimum that it asks for only after a pause
     bool operator==(const Ask&) const = default;
     template <class Archive>
     void archive(Archive& a) {
         a(role, most, earlier, reason, value, fixed);
-        a.added(terminating, part, gpu_type, name_space, other_types);
+        a.added(terminating, part, gpu_type, name_space, other_types, paused_minimum);
     }
 };
 
@@ -67,6 +69,13 @@ inline constexpr Gpus unlimited_gpus{std::int64_t{1} << 50};
 [[nodiscard]] Gpus targets_of(const Ask&);
 // The larger of the running replicas and the targets, with the replicas that are terminating.
 [[nodiscard]] Gpus held_by(const Ask&);
+
+// The GPUs that a role's requests need now and soon, whatever its minimum and its schedules say.
+struct LoadGpus {
+    Gpus present{};
+    Gpus forecast{};
+};
+[[nodiscard]] LoadGpus load_of(const RoleAsk&);
 
 // One for each role, within the deployment's own maximum. `floor` GPUs count as its minimum.
 [[nodiscard]] std::vector<plan::Claim> claims_of(const Ask&, Gpus floor = {});

@@ -12,6 +12,27 @@ namespace dynaplan::budget {
 namespace {
 
 using Group = std::vector<std::size_t>;  // of bids
+using Amounts = std::vector<double>;     // of GPUs, for each bid of a group
+
+double sum_of(const Amounts& amounts) { return std::accumulate(amounts.begin(), amounts.end(), 0.0); }
+
+// What a bid may claim up to a tier against other namespaces. `share` is its part of its namespace's share.
+double ranked(const Bid& bid, plan::Tier tier, double share) {
+    const auto& up_to = bid.claim.up_to;
+    const double stated = std::min(share, std::max(bid.kept, up_to[tier]));
+    if (tier == plan::minimum_tier) return stated;
+    const double load = tier == plan::present_tier ? bid.present_load : bid.forecast_load;
+    return std::max(stated, std::min(load, up_to[tier]));
+}
+
+// The bids of one namespace in the division of one budget.
+struct Team {
+    Group bids;
+    double weight = 1.0;
+    Amounts has;
+    Amounts wants;             // in the tier that is being served
+    bool prefers_held = true;  // between bids that are about equally short
+};
 
 class Divider {
 public:
@@ -32,8 +53,14 @@ public:
     }
 
 private:
-    [[nodiscard]] double step_of(std::size_t i) const {
-        return granted_[i] < bids_[i].kept ? 1.0 : bids_[i].claim.replica;
+    [[nodiscard]] double step_of(std::size_t i, double has) const {
+        return has < bids_[i].kept ? 1.0 : bids_[i].claim.replica;
+    }
+
+    static Amounts part_of(const Amounts& all, const Group& group) {
+        Amounts part(group.size());
+        std::ranges::transform(group, part.begin(), [&all](std::size_t i) { return all[i]; });
+        return part;
     }
 
     [[nodiscard]] std::map<std::size_t, Group> by_budget(const Group& group, Level level) const {
@@ -52,13 +79,14 @@ private:
             // The allocator's steps grow with a claim, so a huge one is cut to what could fit.
             const double most = std::floor((granted_[i] + left) / bid.claim.replica) * bid.claim.replica;
             const double wanted = bid.advice && !with_advice ? 0.0 : std::min(bid.claim.all(), most);
-            offered_[i] = step_of(i) <= left ? std::max({bid.kept, wanted, granted_[i]}) : granted_[i];
+            offered_[i] =
+                step_of(i, granted_[i]) <= left ? std::max({bid.kept, wanted, granted_[i]}) : granted_[i];
         }
         if (offered_ == granted_) return false;
         for (const Level level : {type_level, deployment_level, namespace_level, total_level}) {
             for (const auto& [budget, group] : by_budget(all, level)) {
                 if (budget != Budgets::none)
-                    share_by_namespace(static_cast<double>(budgets_.all[budget].left.count()), group);
+                    share(static_cast<double>(budgets_.all[budget].left.count()), group);
             }
         }
         for (const std::size_t i : all)
@@ -66,41 +94,87 @@ private:
         return std::exchange(granted_, offered_) != offered_;
     }
 
-    void share_by_namespace(double gpus, const Group& group) {
-        const std::map<std::size_t, Group> namespaces = by_budget(group, namespace_level);
-        if (namespaces.size() == 1) return share_by_tier(gpus, group);
-        std::vector<plan::Claim> claims;
-        std::vector<double> before;
-        for (const auto& [budget, own] : namespaces) {
-            plan::Claim& claim =
-                claims.emplace_back(plan::Claim{.replica = std::max(1.0, gpus), .by_weight = true});
-            if (budget != Budgets::none) claim.weight = budgets_.all[budget].weight;
-            before.push_back(0.0);
-            for (const std::size_t i : own) {
-                before.back() += granted_[i];
-                claim.up_to[plan::spare_tier] += offered_[i];
-                if (offered_[i] > granted_[i]) claim.replica = std::min(claim.replica, step_of(i));
-            }
+    // Lowers the offers of a group until they fit `gpus`.
+    void share(double gpus, const Group& group) {
+        const double end = sum_of(part_of(granted_, group)) + gpus;
+        if (sum_of(part_of(offered_, group)) <= end) return;
+        std::vector<Team> teams;
+        for (const auto& [budget, own] : by_budget(group, namespace_level)) {
+            teams.push_back({own, budget == Budgets::none ? 1.0 : budgets_.all[budget].weight,
+                             part_of(granted_, own), part_of(offered_, own)});
         }
-        const std::vector<double> shares = plan::allocate(gpus, claims, before);
-        for (std::size_t k = 0; const auto& [budget, own] : namespaces) {
-            if (shares[k] < claims[k].all()) share_by_tier(shares[k] - before[k], own);
-            ++k;
+        if (teams.size() == 1) {
+            share_by_tier(gpus, teams.front());
+        } else {
+            share_across_namespaces(end, teams);
+        }
+        for (const Team& team : teams) {
+            for (std::size_t k = 0; k < team.bids.size(); ++k) offered_[team.bids[k]] = team.has[k];
         }
     }
 
-    void share_by_tier(double gpus, const Group& group) {
-        std::vector<double> amounts(group.size());
-        std::ranges::transform(group, amounts.begin(), [this](std::size_t i) { return granted_[i]; });
-        const auto sum = [&] { return std::accumulate(amounts.begin(), amounts.end(), 0.0); };
-        const double end = sum() + gpus;
-        const auto serve = [&](const auto& claim_of) {
-            std::vector<plan::Claim> claims;
-            for (const std::size_t i : group) {
-                for (double& tier : claims.emplace_back(claim_of(bids_[i])).up_to)
-                    tier = std::min(tier, offered_[i]);
+    // `end` includes what the teams have.
+    void share_across_namespaces(double end, std::vector<Team>& teams) const {
+        std::vector<Team> shares = teams;
+        // A share must not depend on what it has led to, or each division would move a few more GPUs.
+        for (Team& team : shares) team.prefers_held = false;
+        share_by_weight(end, shares);
+        for (const plan::Tier tier : {plan::minimum_tier, plan::present_tier, plan::forecast_tier}) {
+            for (std::size_t t = 0; t < teams.size(); ++t) {
+                Team& team = teams[t];
+                for (std::size_t k = 0; k < team.bids.size(); ++k) {
+                    const std::size_t i = team.bids[k];
+                    team.wants[k] = std::min(ranked(bids_[i], tier, shares[t].has[k]), offered_[i]);
+                }
             }
-            amounts = plan::allocate(end - sum(), claims, amounts);
+            share_by_weight(end, teams);
+        }
+        for (Team& team : teams) team.wants = part_of(offered_, team.bids);
+        share_by_weight(end, teams);
+    }
+
+    [[nodiscard]] plan::Claim claim_of(const Team& team) const {
+        plan::Claim claim{.replica = HUGE_VAL, .weight = team.weight, .by_weight = true};
+        for (std::size_t k = 0; k < team.bids.size(); ++k) {
+            claim.up_to[plan::spare_tier] += std::max(team.has[k], team.wants[k]);
+            if (team.wants[k] > team.has[k])
+                claim.replica = std::min(claim.replica, step_of(team.bids[k], team.has[k]));
+        }
+        return claim;
+    }
+
+    // What is too little for a replica of one team may do for one of another, so the rest is offered again.
+    void share_by_weight(double end, std::vector<Team>& teams) const {
+        while (offer_by_weight(end, teams)) {
+        }
+    }
+
+    // Returns false if no team has got more.
+    bool offer_by_weight(double end, std::vector<Team>& teams) const {
+        Amounts before(teams.size());
+        std::ranges::transform(teams, before.begin(), [](const Team& team) { return sum_of(team.has); });
+        const double left = end - sum_of(before);
+        std::vector<plan::Claim> claims(teams.size());
+        std::ranges::transform(teams, claims.begin(), [this](const Team& team) { return claim_of(team); });
+        const Amounts after = plan::allocate(left, claims, before);
+        bool more = false;
+        for (std::size_t t = 0; t < teams.size(); ++t) {
+            if (after[t] > before[t]) share_by_tier(after[t] - before[t], teams[t]);
+            more = more || sum_of(teams[t].has) > before[t];
+        }
+        return more;
+    }
+
+    void share_by_tier(double gpus, Team& team) const {
+        const double end = sum_of(team.has) + gpus;
+        const auto serve = [&](const auto& claim_for) {
+            std::vector<plan::Claim> claims;
+            for (std::size_t k = 0; k < team.bids.size(); ++k) {
+                plan::Claim& claim = claims.emplace_back(claim_for(bids_[team.bids[k]]));
+                for (double& tier : claim.up_to) tier = std::min(tier, team.wants[k]);
+                if (!team.prefers_held) claim.held = 0.0;
+            }
+            team.has = plan::allocate(end - sum_of(team.has), claims, team.has);
         };
         serve([](const Bid& bid) { return plan::Claim{{bid.kept}}; });
         serve([](const Bid& bid) {
@@ -109,7 +183,6 @@ private:
             return claim;
         });
         serve([](const Bid& bid) { return bid.claim; });
-        for (std::size_t k = 0; k < group.size(); ++k) offered_[group[k]] = amounts[k];
     }
 
     Budgets budgets_;
@@ -151,10 +224,18 @@ std::vector<double> divide_budgets(Budgets budgets, std::span<const Bid> bids) {
     std::vector<double> shares = Divider{budgets, bids}.run();
     if (std::ranges::equal(bids, shares, std::less_equal{}, &Bid::kept)) return shares;
     // What is kept above a share never becomes free. The others keep what they hold within theirs, and
-    // divide what is really left.
-    Divider rest{std::move(budgets), bids};
+    // divide what is really left. They give up reserves only if that frees GPUs for another's load.
+    const auto stays = [&](std::size_t i, double most) {
+        return std::max(bids[i].kept, std::min({shares[i], bids[i].claim.held, most}));
+    };
+    Budgets left = budgets;
     for (std::size_t i = 0; i < bids.size(); ++i)
-        rest.give(i, std::max(bids[i].kept, std::min(shares[i], bids[i].claim.held)));
+        left.take(bids[i].seat, Gpus{static_cast<std::int64_t>(stays(i, shares[i]))});
+    Divider rest{std::move(budgets), bids};
+    for (std::size_t i = 0; i < bids.size(); ++i) {
+        const bool exceeded = left.left(bids[i].seat) < Gpus{0};
+        rest.give(i, stays(i, exceeded ? shares[i] : bids[i].claim.up_to[plan::present_tier]));
+    }
     return rest.run();
 }
 

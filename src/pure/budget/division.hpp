@@ -1,8 +1,11 @@
 // Divides budgets that overlap: a GPU counts for its type, its deployment, its namespace and the total.
 //
 // The allocator runs once for each budget, on what the budgets before it have let through. What a later one
-// refuses is offered to the others in another round. Namespaces share a budget by their weights alone, so
-// that neither more deployments nor higher tiers get one more of it. The tiers apply within a namespace.
+// refuses is offered to the others in another round.
+//
+// The tiers apply across namespaces. Within a tier, namespaces share by their weights alone, so more
+// deployments get one no more. A namespace's share is what it would get if there were no tiers. Its minimums
+// and schedules have their tiers only within that share, and are spare beyond it.
 #pragma once
 
 #include <array>
@@ -40,6 +43,9 @@ struct Bid {
     double kept = 0.0;    // comes before all minimums
     double turn = 0.0;    // comes right after them
     bool advice = false;  // beyond `kept`, it gets only what no other bid wants
+    // The parts of the claim's tiers that requests need.
+    double present_load = 0.0;
+    double forecast_load = 0.0;
 };
 
 // What each bid gets. Only what bids keep can exceed a budget.

@@ -112,6 +112,7 @@ Ask ScopeCounts::in_real_gpus(Ask ask) const {
             convert(*count);
         if (own->present) convert(*own->present);
         if (own->forecast) convert(*own->forecast);
+        if (own->load) convert(*own->load);
         own->each = Gpus{1};
     }
     return ask;

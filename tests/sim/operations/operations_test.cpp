@@ -1,4 +1,5 @@
-// Operators update, roll back, pause, delete and disturb 1 to 3 models that share a budget.
+// Operators update, roll back, pause, delete and disturb 1 to 3 models that share a budget. The models are
+// all of one team, or each in a namespace of its own.
 //
 // OPERATIONS_SEEDS sets the number of seeds, and OPERATIONS_FIRST the first one. A failing seed prints its
 // actions and decisions. OPERATIONS_TIMELINE=1 adds the explanation of each tick.
@@ -43,7 +44,8 @@ constexpr std::array action_names{"update", "rollback", "pause",  "pin",   "resu
 
 class Run {
 public:
-    explicit Run(std::uint64_t seed) : random_{seed} {
+    Run(std::uint64_t seed, bool has_namespaces) : random_{seed} {
+        world_.has_namespaces = has_namespaces;
         world_.noise = random_.fork(1);
         for (std::int64_t i = between(1, 3); i > 0; --i) {
             Model& model =
@@ -85,6 +87,7 @@ private:
         double changed_at = 0.0;  // either of the two
         int waiting_s = 0;        // its planner wants a replica for which GPUs are free
         int short_s = 0;          // its load needs one, and nothing was ordered
+        int outranked_s = 0;      // its load needs one, which others keep as a reserve
     };
 
     [[nodiscard]] double now() const { return world_.clock.seconds; }
@@ -202,8 +205,7 @@ private:
             if (!order) {
                 needed += (ample(model) + size - 1) / size * size;
             } else {
-                needed += order->pinned.decode ? order->pinned.decode->count() * size
-                                               : std::max(size, model.gpus());
+                needed += order->pinned.decode ? order->pinned.decode->count() * size : model.gpus();
             }
         }
         return needed > world_.budget;
@@ -284,6 +286,34 @@ private:
                                     model.replicas, free_gpus()));
     }
 
+    // The replicas above what its planner says that the present load needs. Negative if they are too few.
+    // Zero while an order, an update or a crash sets the count.
+    std::int64_t reserve_of(const Model& model) {
+        const Needs needs = planner_of(model).service.planner().needs().decode;
+        const bool by_load = model.exists && !watched_[index_of(model)].order && !model.is_updating() &&
+                             model.serving() == model.replicas;
+        if (!by_load || !needs.present) return 0;
+        if (Replicas{model.replicas} >= *needs.present)
+            return model.replicas - std::max<std::int64_t>(1, needs.present->count());
+        const bool lacks = Replicas{model.replicas} < *needs.present - needs.replacements;
+        return lacks && wants_more(model) ? -1 : 0;
+    }
+
+    void check_reserves(const Model& model, const runtime::SharedBudget& budget) {
+        std::int64_t reserved = 0;
+        for (const Model& other : world_.models)
+            reserved += std::max<std::int64_t>(0, reserve_of(other)) * other.version.gpus;
+        const bool outranked = budget.arbiter().settled() && !a_pin_waits() && reserve_of(model) < 0 &&
+                               reserved > 0 && reserved + free_gpus() >= model.version.gpus;
+        int& outranked_s = watched_[index_of(model)].outranked_s;
+        outranked_s = outranked ? outranked_s + scrape_s : 0;
+        // A need counts for 3 ticks, and the GPUs of a replica are in use until it has drained.
+        constexpr int patience_s = 12 * tick_s;
+        if (outranked_s > patience_s)
+            fail(model,
+                 fmt::format("its load lacks a replica, and others keep {} GPUs in reserve", reserved));
+    }
+
     void check_pause(const Model& model) {
         const auto text = [](const std::optional<wire::Pause>& pause) {
             return pause ? wire::pause_text(*pause) : "false";
@@ -307,6 +337,7 @@ private:
                 check_pause(model);
                 check_gpus(model, process_->budget.value());
                 check_growth(model, process_->budget.value());
+                check_reserves(model, process_->budget.value());
             }
         }
     }
@@ -339,7 +370,17 @@ TEST_CASE(
     "no sequence of operators' actions removes a needed replica, miscounts a GPU or leaves one unused") {
     const std::uint64_t first = setting("OPERATIONS_FIRST", 0);
     for (std::uint64_t seed = first; seed < first + setting("OPERATIONS_SEEDS", 200); ++seed) {
-        const std::string problem = Run{seed}.play();
+        const std::string problem = Run{seed, false}.play();
+        CHECK_MESSAGE(problem.empty(), "seed ", seed, ": ", problem);
+    }
+}
+
+TEST_CASE("the same holds across namespaces, where loads also come before reserves") {
+    constexpr std::uint64_t thinning = 4;  // it runs a quarter as many seeds
+    const std::uint64_t first = setting("OPERATIONS_FIRST", 0);
+    const std::uint64_t count = (setting("OPERATIONS_SEEDS", 200) + thinning - 1) / thinning;
+    for (std::uint64_t seed = first; seed < first + count; ++seed) {
+        const std::string problem = Run{seed, true}.play();
         CHECK_MESSAGE(problem.empty(), "seed ", seed, ": ", problem);
     }
 }

@@ -147,12 +147,14 @@ std::optional<double> ModelPlanner::gpus() const {
 Process::Process(World& world) {
     budget::ArbiterConfig config;
     config.most = Gpus{world.budget};
+    if (world.has_namespaces) config.quotas.namespaces = {{std::string{budget::any_other}}};
     std::vector<runtime::SharedBudget::Member> members;
     auto disk = world.disks.begin();
     for (Model& model : world.models) {
         config.names.push_back(model.name);
         config.minimum.emplace_back(1);
         members.push_back({&planners.emplace_back(world, model, *disk++).service, 1.0, std::nullopt});
+        if (world.has_namespaces) members.back().name_space = model.name;
     }
     runtime::SharedBudget& shared = budget.emplace(
         budget::Arbiter::create(config).value(), members,

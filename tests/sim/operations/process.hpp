@@ -39,6 +39,7 @@ struct Disk {
 struct World {
     VirtualClock clock;
     std::int64_t budget = 0;
+    bool has_namespaces = false;  // one for each model
     std::vector<Model> models;
     std::list<Disk> disks;  // by model
     wire::NodeNotices nodes;

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <map>
 #include <random>
 
@@ -149,6 +150,76 @@ TEST_CASE("quotas: what a namespace starts by hand takes no replica from the sha
     tenants.asks[0][0].role.decode->target = Replicas{100};
     tenants.run(200);
     CHECK(tenants.held("b") == 7);
+}
+
+// A model of 1 GPU for each replica, whose load needs `load` of the replicas that it wants.
+Ask loaded(const std::string& name_space, std::int64_t load, std::int64_t wanted, std::int64_t minimum = 0) {
+    Ask ask = model(name_space, "", wanted, minimum);
+    ask.role.decode->present = ask.role.decode->forecast = Replicas{load};
+    return ask;
+}
+
+TEST_CASE("quotas: a load takes the reserves of other namespaces, and then a forecast does") {
+    Tenants tenants{{{}, {{"*"}}}, 16, {{loaded("a", 5, 5)}, {loaded("b", 3, 6)}, {loaded("c", 3, 5)}}};
+    tenants.run();
+    REQUIRE(tenants.held("a") == 5);
+    tenants.asks.push_back({loaded("a", 4, 4)});
+    REQUIRE(tenants.arbiter.regroup(arbiter_with({{}, {{"*"}}}, 16, 4).config(), {0, 1, 2, std::nullopt}));
+    tenants.asks[2][0].role.decode->forecast = Replicas{4};
+    tenants.run();
+    CHECK(tenants.held("a") == 9);
+    CHECK(tenants.held("b") == 3);
+    CHECK(tenants.held("c") == 4);
+}
+
+TEST_CASE("quotas: a minimum beyond the share ranks as a reserve, and leaves the team's load its rank") {
+    Tenants tenants{{{}, {{"*"}}}, 16, {{loaded("a", 1, 1, 100)}, {loaded("a", 3, 3)}, {loaded("b", 4, 12)}}};
+    tenants.run();
+    CHECK(tenants.arbiter.held(0) == Gpus{7});  // the share of 8, less the other model's last replica
+    CHECK(tenants.arbiter.held(1) == Gpus{3});
+    CHECK(tenants.held("b") == 6);
+}
+
+TEST_CASE("quotas: beside a paused model that exceeds its share, loads still come before reserves") {
+    Tenants tenants{{{}, {{"*"}}}, 18, {{loaded("a", 1, 12)}, {loaded("b", 2, 5)}, {loaded("c", 1, 1)}}};
+    tenants.run();
+    tenants.asks[0][0].fixed = true;
+    tenants.asks[2][0].role.decode->wanted = Replicas{4};
+    tenants.asks[2][0].role.decode->present = tenants.asks[2][0].role.decode->forecast = Replicas{4};
+    tenants.run();
+    CHECK(tenants.held("a") == 12);
+    CHECK(tenants.held("c") == 4);
+}
+
+TEST_CASE("quotas: GPUs that are too few for a large replica go to another load before a reserve") {
+    Tenants tenants{{{}, {{"a", {}, 9.0}, {"b", {}, 5.0}}},
+                    12,
+                    {{loaded("a", 9, 9)}, {loaded("b", 1, 9)}, {loaded("c", 3, 3)}}};
+    tenants.asks[0][0].role.decode->each = Gpus{8};
+    tenants.run(10);
+    CHECK(tenants.held("a") == 8);
+    CHECK(tenants.held("c") == 3);
+}
+
+TEST_CASE("quotas: under random asks, no model keeps a reserve while a load lacks a replica") {
+    for (unsigned seed = 0; seed < 300; ++seed) {
+        CAPTURE(seed);
+        Dice dice{std::mt19937{seed}};
+        Tenants tenants{{{}, {{"n0", {}, 3.0}}}, 6 + dice.below(30), std::vector(6, std::vector<Ask>(1))};
+        for (std::vector<Ask>& own : tenants.asks) own[0] = loaded("n" + std::to_string(dice.below(3)), 1, 1);
+        for (int phase = 0; phase < 3; ++phase) {
+            for (std::vector<Ask>& own : tenants.asks) {
+                RoleAsk& role = *own[0].role.decode;
+                role.present = Replicas{1 + dice.below(6)};
+                role.forecast = *role.present + Replicas{dice.below(3)};
+                role.wanted = *role.forecast + Replicas{dice.below(3)};
+            }
+            tenants.run();
+            const auto lacks = [](const auto& own) { return held_by(own[0]) < present_of(own[0]); };
+            const auto spares = [](const auto& own) { return held_by(own[0]) > present_of(own[0]); };
+            CHECK(!(std::ranges::any_of(tenants.asks, lacks) && std::ranges::any_of(tenants.asks, spares)));
+        }
+    }
 }
 
 TEST_CASE("quotas: advice takes no GPU from another namespace") {

@@ -214,6 +214,64 @@ TEST_CASE("quotas: a huge minimum borrows free GPUs, and gives them back to anot
     }
 }
 
+TEST_CASE("quotas: a schedule beyond the share takes no reserve from another namespace") {
+    QuotaProcess process;
+    QuotaModel& scheduled = process.add(quota_config(), {"L4"}, "a");
+    process.add(quota_config(), {"L4"}, "b");
+    process.start({{}, {{"*"}}}, 10);
+    process.run();
+    // The other model stands in for one whose measured load needs 1 of its 5 replicas.
+    process.models[1].rig.service.on_change = nullptr;
+    budget::Ask reserve = *process.shared->ask(1);
+    reserve.role.decode = {Gpus{1},     Replicas{1}, Replicas{5}, Replicas{5},
+                           Replicas{5}, Replicas{1}, Replicas{1}};
+    static_cast<void>(process.shared->arbiter().ask(1, reserve, process.clock.at));
+    scheduled.want(9);
+    process.run();
+    CHECK(scheduled.replicas[0] == 5);
+    CHECK(process.shared->arbiter().limit(1) == Gpus{5});
+}
+
+TEST_CASE("quotas: a model that is cut is told who got its GPUs, until it has what it wants") {
+    QuotaProcess process;
+    QuotaModel& cut = process.add(quota_config(), {"L4"}, "a");
+    QuotaModel& taker = process.add(quota_config(), {"L4"}, "b");
+    process.add(quota_config(), {"L4"}, "c");
+    process.start({{}, {{"*"}}}, 9);
+    cut.want(7);
+    process.run();
+    REQUIRE(process.sizes() == "7 1 1");
+    taker.want(4);
+    process.run();
+    REQUIRE(process.sizes() == "4 4 1");
+    CHECK(process.shared->problems(0) ==
+          std::vector<std::string>{
+              "GPUs that the model needs went to 1 in the namespace b (the namespace a has "
+              "weight 1, max_gpu_budget is 9); raise the budget or the weight."});
+    CHECK(process.shared->warnings(1).empty());
+    cut.want(4);
+    process.run();
+    CHECK(process.shared->warnings(0).empty());
+}
+
+TEST_CASE("quotas: a model that is paused at 0 holds no GPU, and gets its minimum when it resumes") {
+    for (const budget::Quotas& quotas : {budget::Quotas{}, budget::Quotas{{}, {{"*"}}}}) {
+        QuotaProcess process;
+        QuotaModel& paused = process.add(quota_config(), {"L4"}, "a");
+        QuotaModel& busy = process.add(quota_config(), {"L4"}, "b");
+        process.start(quotas, 6);
+        REQUIRE(paused.rig.service.reconfigure({{"pause_decode", true}}));
+        paused.replicas = {0};
+        busy.want(9);
+        process.run();
+        CHECK(process.sizes() == "0 6");
+        CHECK(process.shared->arbiter().check_minimum(1, Gpus{6}).has_value() == !quotas.empty());
+        REQUIRE(paused.rig.service.reconfigure({{"pause_decode", false}}));
+        process.run();
+        CHECK(process.sizes() == "1 5");
+    }
+}
+
 TEST_CASE("quotas: a model that is only measured holds no GPUs") {
     PlannerConfig measured = quota_config();
     measured.advisory = measured.measure_only = true;
