@@ -48,7 +48,7 @@ Auto::Auto(std::vector<Candidate> candidates, const AutoConfig& config, Forecast
       candidates_{std::move(candidates)},
       config_{config},
       studies_{studies},
-      history_{config.history},
+      history_{config.history, RecentValues::Room::with_first_value},
       shares_(candidates_.size()),
       mixed_(candidates_.size()) {
     DYNAPLAN_ASSERT(!candidates_.empty() && candidates_.front().points_least == 0);

@@ -71,7 +71,7 @@ private:
         // Forecasts whose values have not come, NaN where none was made. The one for the value with number n
         // has place n % windows, which is free again when the next one for that place is made.
         std::vector<double> open;
-        RecentValues errors{errors_most};  // value - forecast
+        RecentValues errors{errors_most, RecentValues::Room::with_first_value};  // value - forecast
 
         [[nodiscard]] double& open_at(std::int64_t number) {
             return open[static_cast<std::size_t>(number % windows)];
@@ -93,7 +93,7 @@ private:
     Horizon& record_of(std::int64_t windows);
 
     std::unique_ptr<Predictor> predictor_;
-    RecentValues history_{errors_most};
+    RecentValues history_{errors_most, RecentValues::Room::with_first_value};
     std::array<Horizon, 4> horizons_;
 };
 

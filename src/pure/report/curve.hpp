@@ -3,7 +3,7 @@
 // Time is cut into buckets of one width. Each keeps the first, the lowest, the highest and the last of its
 // samples, so that no peak is lost and a line enters and leaves a bucket where it really did (M4: Jugel et
 // al., VLDB 2014). When there are too many buckets their width doubles. Room for all of them is taken with
-// the first sample: thousands of lines that grow at the same tick would stop everybody else who needs memory.
+// the first change: thousands of lines that grow at the same tick would stop everybody else who needs memory.
 //
 // What is not known is no sample and never a zero: the line breaks there, and also where nothing was heard
 // for longer than `silence`. Samples come in order of time; a late one counts for the newest bucket. Nothing

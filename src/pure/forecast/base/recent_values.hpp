@@ -13,13 +13,18 @@ namespace dynaplan::forecast {
 
 class RecentValues {
 public:
-    explicit RecentValues(std::int64_t most) : most_{static_cast<std::size_t>(most)} {
+    // For a series that may stay empty, the first value can allocate instead.
+    enum class Room : std::uint8_t { at_once, with_first_value };
+
+    explicit RecentValues(std::int64_t most, Room room = Room::at_once)
+        : most_{static_cast<std::size_t>(most)} {
         DYNAPLAN_ASSERT(most >= 1);
-        kept_.reserve(2 * most_);
+        if (room == Room::at_once) kept_.reserve(2 * most_);
     }
 
     void add(double value) {
         if (kept_.size() == 2 * most_) drop_old();
+        kept_.reserve(2 * most_);
         kept_.push_back(value);
     }
     void clear() { kept_.clear(); }
@@ -35,7 +40,7 @@ public:
         a(kept_);
         if constexpr (Archive::reading) {
             if (kept_.size() > most_) a.fail();
-            kept_.reserve(2 * most_);
+            if (!kept_.empty()) kept_.reserve(2 * most_);
         }
     }
 
