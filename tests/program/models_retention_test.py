@@ -21,7 +21,8 @@ class Retention(ModelsCase):
         planner.restart()
         planner.until(lambda: not (journals / "a_gone").exists() and not (decisions / "a_gone").exists(), "its data is deleted")
         planner.wait_state("a_stays", "scaling")
-        for kept in (journals / "a_earlier" / "000000000000.journal", journals / "a_gone.ledger", journals / "a_stays" / "000000000000.journal"):
+        for kept in (journals / "a_earlier" / "000000000000.journal", journals / "a_gone.ledger",
+                     journals / "a_stays" / "000000000000.journal"):
             self.assertTrue(kept.exists(), kept)
 
 

@@ -66,10 +66,13 @@ std::string advice_text(const nlohmann::ordered_json& row) {
     return text;
 }
 
-// Unless all models are scaled, adds the column STATE, and a row for each that does not run.
+// Adds the column STATE, and a row for each model that does not run, unless STATUS tells every state.
 void add_states(std::vector<TextRow>& rows, const nlohmann::ordered_json& models) {
-    if (std::ranges::all_of(models, [](const auto& model) { return model.value("state", "") == "scaling"; }))
-        return;
+    const auto is_told = [](const nlohmann::ordered_json& model) {
+        const std::string state = model.value("state", "");
+        return state == "scaling" || state == "advising" || state == "measuring";
+    };
+    if (std::ranges::all_of(models, is_told)) return;
     rows.front().insert(rows.front().end() - 1, "STATE");
     const std::size_t columns = rows.front().size();
     for (const auto& model : models) {
