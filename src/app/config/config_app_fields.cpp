@@ -334,11 +334,11 @@ std::vector<AppField> service_rows() {
                                                          "equally among the deployments. Each keeps at least "
                                                          "its newest. null keeps all."),
         row<&C::retention, &RetentionConfig::removed_models_days>(
-            "retention", "removed_models_days", {.minimum = 0, .maximum = 1e5},
+            "retention", "removed_models_days", {.minimum = 0, .maximum = 36500},
             "Days until the journal, histories, decisions and reports of a removed deployment are deleted. "
             "null keeps them, and its ledger too."),
         row<&C::retention, &RetentionConfig::removed_ledgers_days>(
-            "retention", "removed_ledgers_days", {.minimum = 0, .maximum = 1e5},
+            "retention", "removed_ledgers_days", {.minimum = 0, .maximum = 36500},
             "Days until the ledger of a removed deployment is deleted, but not before its other data. null "
             "keeps it."),
         row<&C::log, &LogConfig::format>("log", "format", {},
