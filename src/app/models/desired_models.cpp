@@ -73,8 +73,11 @@ DesiredModelReader::DesiredModelReader(Start start)
       document_{std::move(start.document)} {
     if (!start.listed.empty()) process_ = start.listed.front();
     for (LoadedConfig& entry : start.listed) entries_.push_back(entry_of(std::move(entry)));
-    for (const auto& [name, cause] : start.refused)
-        entries_.push_back({.name = name, .name_space = home_, .refusal = cause});
+    for (const auto& [name, cause] : start.refused) {
+        LoadedConfig refused = load_listed(request_, document_, name);
+        refused.problems = {cause};
+        entries_.push_back(entry_of(std::move(refused)));
+    }
 }
 
 std::vector<std::string> DesiredModelReader::objects_of(const LoadedConfig& loaded) const {
