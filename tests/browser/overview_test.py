@@ -2,6 +2,7 @@
 """The page of all models, and the table of costs. Usage: overview_test.py DYNAPLAN PICTURES"""
 
 import os
+import json
 import pathlib
 import subprocess
 import sys
@@ -70,6 +71,19 @@ class Overview(unittest.TestCase):
             subprocess.run([DYNAPLAN, "report", "journal"], cwd=self.folder, check=True, capture_output=True)
             browser.open(self.folder / "report.html")
             self.assertEqual([row[0] for row in browser.until(rows("usage"))], ["chat", "code", "Total"])
+
+    def test_a_removed_model_keeps_a_row(self) -> None:
+        models = self.enterContext(Models(DYNAPLAN, self.folder, {"chat": 10, "code": 3}, QUICK, replicas=2))
+        planner = models.serve()
+        config = json.loads(models.config.read_text())
+        models.write(json.dumps(config | {"deployments": config["deployments"][:1]}))
+        with Browser() as browser:
+            browser.visit(planner.url + "/")
+            chat, code = browser.until(rows("models"), lambda found: any("removed" in row for row in found))
+            self.assertEqual((chat[0], chat[7], code[0], code[7]), ("chat", "scaling", "code", "removed"))
+            self.assertIn("the configuration no longer lists it", code[8])
+            browser.picture(PICTURES / "overview-removed.png", whole_page=True)
+            self.assertEqual(browser.complaints, [])
 
     def test_a_models_name_stays_text(self) -> None:
         name = "<img src=x onerror=alert(1)>"

@@ -93,12 +93,16 @@ function stateCell(model) {
   return levelled(model?.state.replace('_', ' ') ?? '–', level);
 }
 
-// The models that do not run come last, and have no figures.
-function modelRows({deployments, models = []}) {
+// The models that do not run come last, and have no figures. While all run, Status tells their states.
+function modelTable({deployments, models = []}) {
   const byName = new Map(models.map((model) => [model.name, model]));
   const running = new Set(deployments.map(({name}) => name));
-  return [...deployments.map((row) => modelCells(row, byName.get(row.name))),
-          ...models.filter(({name}) => !running.has(name)).map((model) => [model.name, ...Array(6).fill('–'), stateCell(model), model.message])];
+  const withStates = models.some(({state}) => !['scaling', 'advising', 'measuring'].includes(state));
+  const state = (model) => withStates ? [stateCell(model)] : [];
+  const figures = ['Ready / desired', 'GPUs / limit', 'Requests/s', 'Load', 'Attainment', 'Cost an hour'].map((name) => ({name, kind: 'number'}));
+  const rows = [...deployments.map((row) => modelCells(row, state(byName.get(row.name)))),
+                ...models.filter(({name}) => !running.has(name)).map((model) => [model.name, ...figures.map(() => '–'), ...state(model), model.message])];
+  return labelledTable('Models', ['Model', ...figures, ...(withStates ? ['State'] : []), {name: 'Status', kind: 'prose'}], rows);
 }
 
 function teamTable(teams = []) {
@@ -108,7 +112,7 @@ function teamTable(teams = []) {
   return [element('h2', 'Namespaces'), labelledTable('Namespaces', ['Namespace', ...figures], rows)];
 }
 
-function modelCells(row, model) {
+function modelCells(row, stateCells) {
   const roles = Object.values(row.roles);
   const met = row.attainment === null ? 'none' : meetsTarget(row, row.attainment) ? 'good' : 'bad';
   const estimated = row.attainment !== null && row.attainment_source === 'estimated' ? '~' : '';
@@ -116,7 +120,7 @@ function modelCells(row, model) {
           roles.map(({ready, desired}) => `${ready} / ${desired}`).join(' + '), `${orDash(row.gpus)} / ${orDash(row.gpu_limit)}`,
           orDash(row.requests_per_second), roles.map(({load}) => orDash(load)).join(' + '),
           [levelled(estimated + orDash(row.attainment, percentText), met), row.measure_only ? '' : ` of ${row.slo_attainment}%`],
-          orDash(row.cost_per_hour, amount), stateCell(model),
+          orDash(row.cost_per_hour, amount), ...stateCells,
           levelled(row.activity, row.paused ? 'warn' : 'none')];
 }
 
@@ -198,10 +202,8 @@ class Overview {
                    ...[...discovery.map((text) => [text, 'warn']), ...deployments.flatMap(own)].slice(0, OVERVIEW_ROWS)];
     fill('alerts', notes.map(([text, level]) => element('p', text, {class: 'note', 'data-level': level})));
     fill('figures', overviewTiles(this.status));
-    const figures = ['Ready / desired', 'GPUs / limit', 'Requests/s', 'Load', 'Attainment', 'Cost an hour'].map((name) => ({name, kind: 'number'}));
     fill('models', [element('h2', 'Models'), element('p', 'The load is in replicas. A ~ marks an estimated attainment.'),
-                    labelledTable('Models', ['Model', ...figures, 'State', {name: 'Status', kind: 'prose'}], modelRows(this.status)),
-                    ...teamTable(this.status.teams)]);
+                    modelTable(this.status), ...teamTable(this.status.teams)]);
     drawSharedGpus(this.status);
   }
 }
