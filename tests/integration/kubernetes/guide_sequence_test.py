@@ -41,6 +41,7 @@ class SequenceCase(LabelCase):
     def setUp(self) -> None:
         self.addresses: dict[str, str] = {}  # of the running engines, by their pod's UID
         super().setUp()
+        self.rate = 0  # so that no estimate of a load can keep the extra replica
         self.kubelet.hosts = (host for host in itertools.cycle(range(1, 255)) if f"192.0.2.{host}" not in self.vllm)
         self.apis = [self.api, self.team("a"), self.team("b")]
         self.pod: dict = {}
