@@ -34,6 +34,7 @@ ModelReconciler::ModelReconciler(Parts parts, const DesiredModelReader::Start& s
     if (parts_.labels != nullptr) parts_.table.await(parts_.labels->namespaces().all);
     for (const auto& deployment : parts_.deployments)
         parts_.table.find(deployment->name())->name_space = budget_namespace(*deployment);
+    reader_.store_records(stored_models_json(parts_.table.records()));
     logged_refusals_.insert(start.refused.begin(), start.refused.end());
     ticker_.emplace(parts_.io, tick_interval, [this] { tick(); });
     const std::optional<std::string>& path = start.request.config;
