@@ -51,7 +51,7 @@ class ManyModels(ModelsCase):
         planner = self.serve(SLOW)
         planner.until(lambda: len(planner.running()) == len(workloads), "all models run")
         segments = {path.name.partition(".")[0] for path in (planner.folder / "journal/_budget").iterdir()}
-        self.assertLessEqual(len(segments), 6, sorted(segments))
+        self.assertLess(len(segments), len(workloads) * 2 / 3, sorted(segments))
 
     def test_sigterm_ends_the_planner_at_each_stage_of_their_start(self) -> None:
         workloads = [self.cluster.add_model("a", f"model-{number}") for number in range(6)]
