@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds tick_interval{250};
 // The budget waits for every model that has a part of it, so a check that hangs counts as failed until it
 // ends.
 constexpr std::chrono::seconds check_patience{8};
-// Then ticks, Lease renewals and HTTP requests have their turn.
+// After this much work on models, the loop serves ticks, Lease renewals and HTTP requests.
 constexpr std::chrono::milliseconds work_slice{5};
 
 }  // namespace
