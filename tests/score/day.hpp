@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "score/load.hpp"
@@ -69,14 +71,41 @@ struct DayHpa {
     std::int64_t minimum = 1;
     std::int64_t maximum = 1000;
     std::size_t pool = 0;  // the only one that it uses, if the deployment has pools
+
+    auto operator<=>(const DayHpa&) const = default;
 };
 
 Tally run_hpa(Day, const DayHpa&);
+
+// Searches for settings on one pool of a day. It runs each of them only once.
+class HpaTuner {
+public:
+    static constexpr std::int64_t ample = 128;  // replicas
+
+    explicit HpaTuner(Day day, std::size_t pool = 0, std::int64_t maximum = ample)
+        : day_{std::move(day)}, pool_{pool}, maximum_{maximum} {}
+
+    Figures figures_of(const DayHpa&);
+    [[nodiscard]] DayHpa static_fleet(std::int64_t replicas) const;
+    // The smallest static fleet that reaches `attainment`, or else the largest one.
+    DayHpa smallest_static(double attainment);
+    // It may be that static fleet.
+    DayHpa cheapest(double attainment);
+
+private:
+    Day day_;
+    std::size_t pool_;
+    std::int64_t maximum_;
+    std::map<DayHpa, Figures> tried_;
+};
+
 // The cheapest pool, utilization, window and minimum that reach `slo_attainment`. If `maximum` replicas
 // cannot, it comes close to what they attain.
 DayHpa tune_hpa(const Day&, std::optional<std::int64_t> maximum = {});
 std::string identity_of(const Day&);
 
 Load load_of(std::string name, const Day&);
+// The same with alternatives, which are set on the day's unscored part.
+Load second_week_of(std::string name, const Day&);
 
 }  // namespace dynaplan::score

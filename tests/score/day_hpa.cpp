@@ -12,54 +12,43 @@
 
 namespace dynaplan::score {
 
-namespace {
-
 using unattended::step_s;
 
-struct Tuned {
-    DayHpa hpa;
-    Figures figures;
-};
-
-Tuned tried(const Day& day, const DayHpa& hpa) { return {hpa, run_hpa(day, hpa).figures()}; }
-
-Tuned static_fleet(const Day& day, std::size_t pool, std::int64_t replicas) {
-    return tried(day, {.minimum = replicas, .maximum = replicas, .pool = pool});
+Figures HpaTuner::figures_of(const DayHpa& hpa) {
+    const auto [entry, is_new] = tried_.try_emplace(hpa);
+    if (is_new) entry->second = run_hpa(day_, hpa).figures();
+    return entry->second;
 }
 
-// The smallest static fleet that reaches the setting, or else the largest one.
-Tuned smallest_static(const Day& day, std::size_t pool, std::int64_t maximum) {
-    const double setting = day.deployment.slo_attainment.value();
+DayHpa HpaTuner::static_fleet(std::int64_t replicas) const {
+    return {.minimum = replicas, .maximum = replicas, .pool = pool_};
+}
+
+DayHpa HpaTuner::smallest_static(double attainment) {
+    const auto reaches = [&](std::int64_t n) { return figures_of(static_fleet(n)).attainment >= attainment; };
     std::int64_t missing = 0;
-    Tuned reaching = static_fleet(day, pool, 1);
-    while (reaching.figures.attainment < setting && reaching.hpa.maximum < maximum) {
-        missing = reaching.hpa.maximum;
-        reaching = static_fleet(day, pool, std::min(2 * missing, maximum));
+    std::int64_t reaching = 1;
+    while (!reaches(reaching) && reaching < maximum_) {
+        missing = reaching;
+        reaching = std::min(2 * missing, maximum_);
     }
-    while (reaching.figures.attainment >= setting && reaching.hpa.maximum > missing + 1) {
-        const Tuned middle = static_fleet(day, pool, std::midpoint(missing, reaching.hpa.maximum));
-        if (middle.figures.attainment >= setting) {
-            reaching = middle;
-        } else {
-            missing = middle.hpa.maximum;
-        }
+    while (reaches(reaching) && reaching > missing + 1) {
+        const std::int64_t middle = std::midpoint(missing, reaching);
+        (reaches(middle) ? reaching : missing) = middle;
     }
-    return reaching;
+    return static_fleet(reaching);
 }
 
-Tuned tune_in(const Day& day, std::size_t pool, std::int64_t maximum) {
-    const Tuned fixed = smallest_static(day, pool, maximum);
+DayHpa HpaTuner::cheapest(double attainment) {
+    const DayHpa fixed = smallest_static(attainment);
     const auto hpa_of = [&](const HpaChoice& choice) {
-        return DayHpa{choice.utilization, choice.window_s, choice.minimum_for(fixed.hpa.maximum), maximum,
-                      pool};
+        return DayHpa{choice.utilization, choice.window_s, choice.minimum_for(fixed.maximum), maximum_,
+                      pool_};
     };
-    const TunedHpa best =
-        cheapest_hpa(fixed.figures, fixed.hpa.maximum, day.deployment.slo_attainment.value(),
-                     [&](const HpaChoice& choice) { return run_hpa(day, hpa_of(choice)).figures(); });
-    return best.choice ? Tuned{hpa_of(*best.choice), best.figures} : fixed;
+    const TunedHpa best = cheapest_hpa(figures_of(fixed), fixed.maximum, attainment,
+                                       [&](const HpaChoice& choice) { return figures_of(hpa_of(choice)); });
+    return best.choice ? hpa_of(*best.choice) : fixed;
 }
-
-}  // namespace
 
 Tally run_hpa(Day day, const DayHpa& settings) {
     unattended::Deployment& d = day.deployment;
@@ -100,17 +89,22 @@ Tally run_hpa(Day day, const DayHpa& settings) {
 }
 
 DayHpa tune_hpa(const Day& day, std::optional<std::int64_t> maximum) {
-    constexpr std::int64_t ample = 128;  // replicas
+    const double setting = day.deployment.slo_attainment.value();
     const std::vector<unattended::Pool>& pools = day.deployment.pools;
-    if (pools.empty()) return tune_in(day, 0, maximum.value_or(ample)).hpa;
-    std::optional<Tuned> best;
+    if (pools.empty()) return HpaTuner{day, 0, maximum.value_or(HpaTuner::ample)}.cheapest(setting);
+    std::optional<DayHpa> best;
+    double lowest_cost = HUGE_VAL;
     for (std::size_t pool = 0; pool < pools.size(); ++pool) {
-        const std::int64_t most = pools[pool].config.max_replicas.value_or(ample);
-        if (static_fleet(day, pool, most).figures.attainment < day.deployment.slo_attainment) continue;
-        const Tuned alone = tune_in(day, pool, most);
-        if (!best || alone.figures.cost < best->figures.cost) best = alone;
+        const std::int64_t most = pools[pool].config.max_replicas.value_or(HpaTuner::ample);
+        HpaTuner tuner{day, pool, most};
+        if (tuner.figures_of(tuner.static_fleet(most)).attainment < setting) continue;
+        const DayHpa alone = tuner.cheapest(setting);
+        if (const double cost = tuner.figures_of(alone).cost; cost < lowest_cost) {
+            best = alone;
+            lowest_cost = cost;
+        }
     }
-    return best.value().hpa;
+    return best.value();
 }
 
 std::string identity_of(const Day& day) {

@@ -20,7 +20,8 @@ std::vector<Load> both() {
 }  // namespace
 
 const std::vector<LoadClass>& load_classes() {
-    static const std::vector<LoadClass> classes{{"tenants", tenant_loads, true},
+    static const std::vector<LoadClass> classes{{"second-week", second_week_loads, true},
+                                                {"tenants", tenant_loads, true},
                                                 {"production", production_loads, true},
                                                 {"wandering", wandering_days},
                                                 {"smooth", smooth_hours},

@@ -40,6 +40,10 @@ struct Load {
     std::function<void(std::ostream&, std::uint64_t seed, double every_s)> print_timeline{};
     Seeds seeds{1, 2, 3, 4, 5};
     std::shared_ptr<const Day> day{};  // if it runs on the fluid fleet
+    // Baselines that do not know the future: their names, and their figures in the same order.
+    std::vector<std::string> alternatives{};
+    std::function<std::vector<Figures>(std::uint64_t seed)> run_alternatives{};
+    bool checked = true;  // `tools/score --check` runs only some loads of a slow class
 };
 
 struct LoadClass {
@@ -56,6 +60,7 @@ std::string exact_text(const Figures&);
 std::string digest_of(std::string_view);
 
 // Days of public traffic on the fluid fleet.
+std::vector<Load> second_week_loads();
 std::vector<Load> tenant_loads();
 std::vector<Load> production_loads();
 

@@ -80,12 +80,29 @@ std::uint64_t rule_bits(const std::vector<std::string>& names) {
     return bits;
 }
 
-std::string line_of(const Chosen& chosen, std::uint64_t seed, RunResult result) {
+std::string line_of(const Chosen& chosen, std::uint64_t seed, RunResult result,
+                    const std::string& suffix = "") {
     std::ranges::replace(result.violation, '\n', ' ');
     const std::optional<Figures>& f = result.figures;
-    return fmt::format("{}\t{}\t{}\t{}\t{}\t{}\n", chosen.group, chosen.load.name, seed,
+    return fmt::format("{}\t{}\t{}\t{}\t{}\t{}\n", chosen.group, chosen.load.name + suffix, seed,
                        f ? fmt::format("{:.3f}\t{:.3f}\t{:.3f}", f->attainment, f->cost, f->starts) : "\t\t",
                        result.broken_bound, result.violation);
+}
+
+// An alternative's load is named LOAD:ALTERNATIVE.
+std::string baseline_lines(const Chosen& chosen) {
+    const Load& load = chosen.load;
+    std::string lines;
+    auto next_seed = load.seeds.begin();
+    for (const Figures& figures : load.tuned_hpa(load.seeds))
+        lines += line_of(chosen, *next_seed++, {figures});
+    if (!load.run_alternatives) return lines;
+    for (const std::uint64_t seed : load.seeds) {
+        auto name = load.alternatives.begin();
+        for (const Figures& figures : load.run_alternatives(seed))
+            lines += line_of(chosen, seed, {figures}, ":" + *name++);
+    }
+    return lines;
 }
 
 using Job = std::function<std::string()>;
@@ -96,19 +113,14 @@ std::vector<Job> jobs_of(const std::vector<Chosen>& all, const Options& options)
         const Load& load = chosen.load;
         if (options.identities) {
             jobs.emplace_back([&] {
-                return fmt::format("{}\t{}\t{}\t{}\t{}\n", chosen.group, load.name,
+                return fmt::format("{}\t{}\t{}\t{}\t{}\t{}\t{}\n", chosen.group, load.name,
                                    digest_of(load.identity()), load.tuned_hpa ? "hpa" : "bounds",
-                                   fmt::join(load.seeds, ","));
+                                   fmt::join(load.seeds, ","), load.checked ? "checked" : "unchecked",
+                                   fmt::join(load.alternatives, ","));
             });
         } else if (options.hpa) {
             if (!load.tuned_hpa) continue;
-            jobs.emplace_back([&] {
-                std::string lines;
-                auto seed = load.seeds.begin();
-                for (const Figures& figures : load.tuned_hpa(load.seeds))
-                    lines += line_of(chosen, *seed++, {figures});
-                return lines;
-            });
+            jobs.emplace_back([&] { return baseline_lines(chosen); });
         } else {
             for (const std::uint64_t seed : load.seeds) {
                 jobs.emplace_back([&, seed, rules = rule_bits(options.without)] {
@@ -155,9 +167,10 @@ void add_options(CLI::App& app, Options& options) {
     mode.add_option("--without", options.without, "Leave out these rules")
         ->check(CLI::IsMember(std::vector<std::string>{rule_names.begin(), rule_names.end()}));
     mode.add_flag("--list", options.list, "Print each class, and whether it can run");
-    mode.add_flag("--identities", options.identities,
-                  "Print each load's digest, how it is judged, and its seeds");
-    mode.add_flag("--hpa", options.hpa, "Run the tuned HPA instead of the policy");
+    mode.add_flag(
+        "--identities", options.identities,
+        "Print each load's digest, how it is judged, its seeds, whether checks run it, and its alternatives");
+    mode.add_flag("--hpa", options.hpa, "Run the tuned HPA and the alternatives instead of the policy");
     mode.add_option("--timeline", options.timeline_s, "Print the policy's state at this interval in seconds")
         ->check(CLI::Range(5.0, 86'400.0));
     app.footer(

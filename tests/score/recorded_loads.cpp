@@ -87,17 +87,36 @@ constexpr std::array<ProductionDay, 6> production_days{{
     {"relaxed", "m-mid", 5, 30.0, {0.12, 300.0}, 240.0, 95.0},
 }};
 
+constexpr std::size_t tenants = 24;
+
+Day tenant_day(std::size_t index, const RateColumn& tenant) {
+    constexpr std::array sizes{3.0, 6.0, 12.0};  // the load at a tenant's 99th percentile, in turn
+    return Day{sizes.at(index % sizes.size()), {0.08, 120.0}, 300.0}.following(
+        relative_to(0.99, tenant.rates));
+}
+
 }  // namespace
 
+std::vector<Load> second_week_loads() {
+    constexpr std::size_t week_days = 7;
+    constexpr std::size_t checked_every = 4;
+    std::vector<Load> loads;
+    for (const RateColumn& tenant :
+         read_rates("tenants_14_days_10min.csv", tenants, 2 * week_days * rates_per_day)) {
+        const std::size_t index = loads.size();
+        const Day day = tenant_day(index, tenant).lasting(week_days * day_s, week_days * day_s);
+        loads.push_back(second_week_of(tenant.name + "-week-2", day));
+        loads.back().checked = index % checked_every == 0;
+    }
+    return loads;
+}
+
 std::vector<Load> tenant_loads() {
-    constexpr std::size_t tenants = 24;
     constexpr std::size_t days = 5;
-    constexpr std::array sizes{3.0, 6.0, 12.0};  // the load at a tenant's 99th percentile, in turn
     std::vector<Load> loads;
     for (const RateColumn& tenant :
          read_rates("tenants_5_days_10min.csv", tenants, days * rates_per_day + 1)) {
-        Day day{sizes.at(loads.size() % sizes.size()), {0.08, 120.0}, 300.0};
-        day.following(relative_to(0.99, tenant.rates)).lasting(day_s, (days - 1) * day_s);
+        const Day day = tenant_day(loads.size(), tenant).lasting(day_s, (days - 1) * day_s);
         loads.push_back(load_of(tenant.name, day));
         loads.back().seeds = {1};
     }

@@ -134,6 +134,16 @@ class Tables(unittest.TestCase):
         with self.assertRaisesRegex(table.ScoreError, "not those of b"):
             report.summary(runs, baselines[:1], ["c"])
 
+    def test_alternatives_count_the_tenants_that_keep_the_setting(self):
+        runs = [Run("c", name, "d", 1, Figures(attained, 2, 1)) for name, attained in zip("abc", (98.75, 98.7, 99.9))]
+        baselines = [run._replace(load=run.load + suffix, figures=Figures(90, 4 if suffix else 1, 0))
+                     for run in runs for suffix in report.BASELINE_TITLES]
+        text = report.alternatives(runs, baselines)
+        self.assertIn("| Dynaplan | 2 of 3 | 98.8 | 98.7 | 2.00 | 1.00 |", text)
+        self.assertIn("| HPA at 70% | 0 of 3 | 90.0 | 90.0 | 4.00 | 0.50 |", text)
+        with self.assertRaisesRegex(table.ScoreError, "lack c:cautious"):
+            report.alternatives(runs, baselines[:-1])
+
     def test_a_mutated_file_is_read_or_refused_with_its_line(self):
         text = table.text_of([Run("c", "a", "d", 1, Figures(90, 3, 1)), Run("c", "b", "d", 2, None, "cured")])
         draw, refused = random.Random(1), 0

@@ -45,6 +45,7 @@ TunedHpa cheapest_hpa(const Figures& static_fleet, std::int64_t static_replicas,
     for (const double window_s : tried_windows_s) {
         std::int64_t minimum = 0;
         for (const double share : tried_minimums) {
+            if (share * static_fleet.cost >= best.figures.cost) break;  // the minimum alone costs more
             const HpaChoice choice{.window_s = window_s, .minimum_share = share};
             const std::int64_t next = choice.minimum_for(static_replicas);
             if (std::exchange(minimum, next) != next) improve(best, choice, goal, run);

@@ -1,8 +1,9 @@
 """Runs the default policy on the loads of the scoreboard, prints what has changed, and stores the results.
 
-The results are in tests/score/scoreboard.tsv, those of the tuned HPA in tests/score/baselines.tsv, and their summary in
+The results are in tests/score/scoreboard.tsv, those of the baselines in tests/score/baselines.tsv, and their summary in
 docs/benchmarks/scoreboard.md. A baseline is computed only when its load has changed. Differences are paired by load and seed,
-and have their standard error. Classes that need the public data sets (DYNAPLAN_DATA) are skipped without them."""
+and have their standard error. Classes that need the public data sets (DYNAPLAN_DATA) are skipped without them.
+--check runs only a quarter of the tenants of the class second-week."""
 
 import argparse
 import re
@@ -14,8 +15,16 @@ from .runner import ROOT, Load, Runner, build, build_commit, git
 from .table import Run, ScoreError
 
 RESULTS, BASELINES, PAGE = "tests/score/scoreboard.tsv", "tests/score/baselines.tsv", "docs/benchmarks/scoreboard.md"
-GENERATED = re.compile(r"(<!-- tools/score -->\n).*?(<!-- end -->)", re.S)
+SECOND_WEEK = "second-week"
 REMEDY = "Restore the file with git, or remove it and run tools/score."
+
+
+def with_section(page: str, marker: str, tables: str) -> str:
+    section = re.compile(f"(<!-- {marker} -->\n).*?(<!-- end -->)", re.S)
+    text, found = section.subn(lambda match: f"{match[1]}\n{tables}\n{match[2]}", page)
+    if not found:
+        raise ScoreError(f"{PAGE} lacks the lines <!-- {marker} --> and <!-- end -->. Restore the file with git.")
+    return text
 
 
 class Scoreboard:
@@ -39,20 +48,18 @@ class Scoreboard:
         return run.group in self.order and run.group not in self.classes
 
     def page(self, runs: list[Run], baselines: list[Run]) -> str:
-        tables = report.summary(runs, baselines, self.order)
-        text, found = GENERATED.subn(lambda match: f"{match[1]}\n{tables}\n{match[2]}", (self.root / PAGE).read_text())
-        if not found:
-            raise ScoreError(f"{PAGE} lacks the lines <!-- tools/score --> and <!-- end -->. Restore the file with git.")
-        return text
+        text = with_section((self.root / PAGE).read_text(), "tools/score", report.summary(runs, baselines, self.order))
+        week = [run for run in runs if run.group == SECOND_WEEK]
+        return with_section(text, f"tools/score {SECOND_WEEK}", report.alternatives(week, baselines)) if week else text
 
     def updated_baselines(self) -> list[Run]:
         stored = self.stored(BASELINES) if (self.root / BASELINES).exists() else []
 
         def stored_runs(load: Load) -> list[Run]:
-            return [run for run in stored if run[:3] == load[:3]]
+            return [run for run in stored if (run.group, run.own_load, run.digest) == load[:3]]
 
         loads = [load for load in self.loads if load.has_baseline]
-        outdated = [load for load in loads if sorted(run.seed for run in stored_runs(load)) != sorted(load.seeds)]
+        outdated = [load for load in loads if {(run.load, run.seed) for run in stored_runs(load)} != load.baseline_runs()]
         if outdated:
             print(f"Tuning the HPA for {', '.join(load.name for load in outdated)}", file=sys.stderr)
         current = [run for load in loads if load not in outdated for run in stored_runs(load)]
@@ -87,10 +94,13 @@ class Scoreboard:
 
     def check(self) -> bool:
         """Each class and the page are a case."""
-        stored, runs = self.stored(RESULTS), self.runner.run(self.loads)
+        stored, runs = self.stored(RESULTS), self.runner.run([load for load in self.loads if load.checked])
         print(report.differences(runs, stored, self.order), end="")
-        failed = [f"{RESULTS} does not have the results of class {name}; run tools/score" for name in self.classes
-                  if {run for run in runs if run.group == name} != {run for run in stored if run.group == name}]
+        # Of the other loads, it is only checked that the stored results belong to them.
+        unchecked = {(*load[:3], seed) for load in self.loads if not load.checked for seed in load.seeds}
+        runs += [run for run in stored if run[:4] in unchecked]
+        outdated = {run.group for run in set(runs) ^ set(stored)} | {key[0] for key in unchecked - {run[:4] for run in stored}}
+        failed = [f"{RESULTS} does not have the results of class {name}; run tools/score" for name in self.classes if name in outdated]
         if self.page(stored, self.stored(BASELINES)) != (self.root / PAGE).read_text():
             failed.append(f"{PAGE} does not show the stored results; run tools/score")
         passed = len(self.classes) + 1 - len(failed)

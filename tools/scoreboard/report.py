@@ -9,6 +9,12 @@ from .table import Figures, Run, ScoreError
 
 Pair = tuple[Figures, Figures]
 
+KEPT_ATTAINMENT = 98.75  # misses of at most 1.25 times what a setting of 99% allows
+# By the suffix of the load's name. tests/score/second_week.cpp has their settings.
+BASELINE_TITLES = {"": "HPA tuned in hindsight", ":fixed": "Fixed fleet, sized on the first week",
+                   ":tuned": "HPA tuned on the first week for 99%", ":tuned-strictly": "HPA tuned on the first week for 99.5%",
+                   ":usual": "HPA at 70%", ":cautious": "HPA at 50%, with a window of 30 minutes"}
+
 
 def grouped(runs: Iterable[Run], key: Callable[[Run], str]) -> dict[str, list[Run]]:
     groups = defaultdict(list)
@@ -64,6 +70,27 @@ def summary(runs: list[Run], baselines: list[Run], order: list[str]) -> str:
         counts = [f"{sum(bool(run.broken_bound) for run in own)} of {len(own)} `{load}`" for load, own in bounded]
         tables.append(f"Seeds that break a bound: {', '.join(counts)}.\n")
     return "\n".join(tables)
+
+
+def alternatives(runs: list[Run], baselines: list[Run]) -> str:
+    """The policy beside what an operator could have set. Each run is a tenant."""
+    stored = {(run.load, run.digest, run.seed): run.figures for run in baselines}
+
+    def baseline(run: Run, suffix: str) -> Figures:
+        if figures := stored.get((run.load + suffix, run.digest, run.seed)):
+            return figures
+        raise ScoreError(f"The stored baselines lack {run.load}{suffix}. Run tools/score to compute them.")
+
+    def median_ratio(these: list[Figures], those: list[Figures]) -> str:
+        return f"{statistics.median(map(cost_ratio, these, those)):.2f}"
+
+    policy, hindsight = [run.figures for run in runs if run.figures], [baseline(run, "") for run in runs]
+    fleets = {"Dynaplan": policy} | {title: [baseline(run, suffix) for run in runs] for suffix, title in BASELINE_TITLES.items()}
+    return markdown(["Scaled by", f"Tenants at {KEPT_ATTAINMENT}% or more", "Median attainment", "Lowest attainment",
+                     "Replicas over hindsight", "Dynaplan's replicas over these"],
+                    [[title, f"{sum(one.attainment >= KEPT_ATTAINMENT for one in own)} of {len(own)}",
+                      f"{statistics.median(one.attainment for one in own):.1f}", f"{min(one.attainment for one in own):.1f}",
+                      median_ratio(own, hindsight), median_ratio(policy, own)] for title, own in fleets.items()])
 
 
 def difference(values: list[float], digits: int, unit: str = "") -> str:

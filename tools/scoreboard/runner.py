@@ -24,6 +24,12 @@ class Load(NamedTuple):
     digest: str
     has_baseline: bool
     seeds: list[int]
+    checked: bool
+    alternatives: list[str]
+
+    def baseline_runs(self) -> set[tuple[str, int]]:
+        names = [self.name, *(f"{self.name}:{alternative}" for alternative in self.alternatives)]
+        return {(name, seed) for name in names for seed in self.seeds}
 
 
 def call(command: list[str], folder: Path, problem: str) -> None:
@@ -91,8 +97,9 @@ class Runner:
 
     def loads(self, classes: list[str]) -> list[Load]:
         lines = self.lines("--identities", "--class", *classes) if classes else []
-        return [Load(group, name, digest, kind == "hpa", [int(seed) for seed in seeds.split(",")])
-                for group, name, digest, kind, seeds in lines]
+        return [Load(group, name, digest, kind == "hpa", [int(seed) for seed in seeds.split(",")], checked == "checked",
+                     alternatives.split(",") if alternatives else [])
+                for group, name, digest, kind, seeds, checked, alternatives in lines]
 
     def run(self, loads: list[Load], *options: str) -> list[Run]:
         if not loads:
@@ -100,9 +107,9 @@ class Runner:
         digests = {load.name: load.digest for load in loads}
         selection = ["--class", *sorted({load.group for load in loads}), "--load", *digests]
         runs = []
-        for group, load, seed, *figures, broken, violation in self.lines(*options, *selection,
-                                                                         expected=sum(len(load.seeds) for load in loads)):
-            runs.append(Run(group, load, digests[load], int(seed), figures_of(figures), broken))
+        expected = sum(len(load.baseline_runs() if "--hpa" in options else load.seeds) for load in loads)
+        for group, load, seed, *figures, broken, violation in self.lines(*options, *selection, expected=expected):
+            runs.append(Run(group, load, digests[load.partition(":")[0]], int(seed), figures_of(figures), broken))
             if violation:
                 self.violations.append(f"{load}, seed {seed}, violates an invariant: {violation}")
         return runs

@@ -27,6 +27,11 @@ class Run(NamedTuple):
     figures: Figures | None  # None for a load that is judged by bounds
     broken_bound: str = ""
 
+    @property
+    def own_load(self) -> str:
+        """The load of a baseline that does not know the future is named LOAD:ALTERNATIVE."""
+        return self.load.partition(":")[0]
+
 
 def figures_of(cells: list[str]) -> Figures | None:
     """Raises ValueError."""
