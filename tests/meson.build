@@ -104,6 +104,8 @@ bench = executable('bench', bench_units, build_by_default: false,
   cpp_args: ['-DDYNAPLAN_VECTORS_DIR="@0@"'.format(meson.current_source_dir() / 'vectors'),
     '-DDYNAPLAN_COMPILER="@0@ @1@"'.format(cxx.get_id(), cxx.version()),
     '-DDYNAPLAN_FLAGS="-O@0@, sanitizers @1@"'.format(get_option('optimization'), get_option('b_sanitize'))])
+test('simulate_verdict_test', find_program('python3'), suite: 'unit', timeout: 300, depends: dynaplan,
+  args: [files('program/simulate_verdict_test.py'), dynaplan, meson.project_source_root()])
 test('simulate_pools_test', find_program('python3'), suite: 'unit', timeout: 300, depends: dynaplan,
   args: [files('program/simulate_pools_test.py'), dynaplan, meson.project_source_root()])
 foreach name : ['report_program_test', 'simulate_program_test']

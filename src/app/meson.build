@@ -67,6 +67,7 @@ app_cli_src = files(
   'cli/simulate/simulate_runs.cpp', 'cli/simulate/simulate_setup.cpp', 'cli/simulate/simulate_summary.cpp',
   'cli/simulate/simulated_engine.cpp', 'cli/simulate/simulated_recording.cpp', 'cli/simulate/simulated_workload.cpp',
   'cli/simulate/simulate_verdict.cpp', 'cli/simulate/simulated_fleet.cpp', 'cli/simulate/simulated_pools.cpp',
+  'cli/simulate/stated_baseline.cpp',
   'cli/simulate/simulate_costs.cpp', 'cli/operate/command_estimate.cpp',
 )
 app_cli_units = custom_target(command: unify, output: units.format('app_cli').split(),

@@ -137,6 +137,18 @@ TEST_CASE("data: two weeks of ServeGen's rates, in their own windows and in ours
     }
 }
 
+TEST_CASE("data: the reuse of prefixes in Mooncake's conversations") {
+    const auto trace = app::scan_request_files(
+        {(data::folder() / "traces/mooncake_conversation_trace.jsonl").string()}, {}, true);
+    REQUIRE(trace);
+    const wire::ReuseRates reuse = trace->reuse.value_or(wire::ReuseRates{});
+    CHECK(reuse.block_tokens == 512.0);
+    CHECK(reuse.hashed_share == 1.0);
+    // An exact count, without sampling, gives 0.374.
+    CHECK(std::abs(reuse.unlimited - 0.374) < 0.01);
+    CHECK(reuse.small_cache < 0.1);
+}
+
 TEST_CASE("data: a trace without the lengths of the answers is refused, not read as one of no answers") {
     const auto history = read("burstgpt_first500_reconstructed.csv");
     REQUIRE(!history);

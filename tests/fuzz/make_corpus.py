@@ -148,6 +148,17 @@ def put_request_traces():
         "no_known_table": "t_s,tokens\n0,5\n",
     }.items():
         put("request_trace", name, content.encode())
+    hashed = '{"timestamp": 5, "input_length": 900, "output_length": 7, "hash_ids": %s}\n'
+    sized = dynamo.replace('"replay":{', '"replay":{"trace_block_size":%s,')
+    for name, content in {
+        "hashes_shared": "".join(hashed % ids for ids in ("[1, 2]", "[1, 3]", "[1.0, 2]", '["a", "b"]', "[18446744073709551615, -1]")),
+        "hashes_malformed": "".join(hashed % ids for ids in ("[1]", "[null]", "[[1]]", "[1.5]", "7", '"[1"', "{}", "null", '[""]', "[NaN]")),
+        "hashes_many": hashed % list(range(700)) + hashed % list(range(601)),
+        "hashes_of_sized_blocks": "".join(sized % (5, 1779163080006, size) for size in ("16", "4", "0", "-1", "1e300", '"x"', "null")),
+        "hashes_in_a_table": 'timestamp,input_length,output_length,hash_ids\n0,900,7,"[1, 2]"\n1,900,7,1 3\n2,0,7,1\n3,9,7,[1 ... 9]\n4,9,7,\n',
+        "hashes_of_bailian": hashed.replace("{", '{"chat_id": 1, "parent_chat_id": -1, ') % "[1, 2]" * 2,
+    }.items():
+        put("request_trace", name, content.encode())
     member = gzip.compress((mooncake % (0, 5)).encode() * 3, mtime=0)
     put("request_trace", "utf16", 'sep=;\rTime (ms);qps;avg isl;osl\r0;1,5;"1.234,5";NaN\r60000;2;1,2 K;7\r'.encode("utf-16"))
     put("request_trace", "quoted", b'# log\ndate,text,isl,osl\n4/21/26 8:00 PM,"a\n""b""","1,200",3\n21 Apr 2026,"c,1,2\nTotal,,1,2\n')

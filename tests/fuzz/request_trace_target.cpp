@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "fuzz/targets.hpp"
+#include "wire/prompt/prefix_reuse.hpp"
 #include "wire/trace/request_trace_reader.hpp"
 #include "wire/trace/time_extent.hpp"
 #include "wire/trace/traffic_windows.hpp"
@@ -85,9 +86,23 @@ std::string check_reading(std::string_view bytes, const RequestTraceOptions& opt
     return check_windows(whole.arrivals);
 }
 
+std::string check_prefix_reuse(std::string_view bytes) {
+    PrefixReuse reuse;
+    RequestTraceReader reader{{}, [](const Arrivals&, std::uint64_t) {}, limits};
+    reader.read_prompts([&reuse](const PromptBlocks& prompt, double tokens) { reuse.add(prompt, tokens); });
+    reader.feed(bytes);
+    reader.finish();
+    const ReuseRates r = reuse.rates().value_or(ReuseRates{});
+    const bool ordered = r.small_cache >= 0.0 && r.small_cache <= r.large_cache &&
+                         r.large_cache <= r.unlimited && r.unlimited <= r.hashed_share &&
+                         r.hashed_share <= 1.0;
+    return ordered ? "" : "the hit rates are out of order";
+}
+
 }  // namespace
 
 std::string try_request_trace(std::string_view bytes) {
+    if (std::string wrong = check_prefix_reuse(bytes); !wrong.empty()) return wrong;
     const Told whole = told(bytes, bytes.size() + 1, {});
     std::string wrong = check_reading(bytes, {}, whole);
     if (!wrong.empty() || !whole.arrivals.empty()) return wrong;

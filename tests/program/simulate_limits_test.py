@@ -16,7 +16,8 @@ MINUTES = 8
 # Slow engines need many replicas for few requests.
 LOAD = ("step", "--rate", "1", "--peak", "6", "--osl", "30", "--pass-time", "6,600,20,0.1", "--startup", "20", "--seeds", "2",
         "--minutes", str(MINUTES))
-BASELINES = {"static fleet", "KEDA, vLLM guide", "KEDA, llm-d guide", "tuned HPA", "best static fleet", "clairvoyant schedule"}
+BASELINES = {"static fleet", "KEDA, vLLM guide", "KEDA, llm-d guide", "tuned HPA", "best static fleet", "clairvoyant schedule",
+             "fixed fleet", "HPA at 70 %"}
 
 
 def simulate(*words: str, **settings) -> str:
@@ -44,7 +45,7 @@ class Limits(unittest.TestCase):
             for row in self.baselines(**settings):
                 with self.subTest(settings, row=row["name"]):
                     self.assertLessEqual(mean_gpus(row), gpus + 0.01)
-                    self.assertIn(row["max_replicas"]["decode"], (1, 2) if "static" in row["name"] else (2,))
+                    self.assertIn(row["max_replicas"]["decode"], (1, 2) if "fleet" in row["name"] else (2,))
 
     def test_the_roles_share_the_budget_by_their_load(self) -> None:
         for row in self.baselines(mode="disagg", max_gpu_budget=5):

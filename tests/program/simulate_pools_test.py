@@ -71,7 +71,7 @@ class SimulatePools(unittest.TestCase):
             with self.subTest(pools):
                 costs = self.summary("--baselines=costs", *words, pools=pools)["costs"]
                 self.assertIn(f"use only {name}.", costs["text"])
-                self.assertEqual((costs["priced"], len(costs["rows"])), (True, 5))
+                self.assertEqual((costs["priced"], len(costs["rows"])), (True, 7))
                 for row in costs["rows"][1:]:
                     self.assertAlmostEqual(row["cost"], price * row["gpu_hours"], delta=0.001)
                 mix, fixed, keda = costs["rows"][:3]

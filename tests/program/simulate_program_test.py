@@ -159,7 +159,7 @@ class SimulateProgram(unittest.TestCase):
         light = ("constant", "--rate", "0.5", "--osl", "10", "--minutes", "3", "--seeds", "2", "--baselines", "costs")
         costs = self.result(*light, "--set", "decode_engine_num_gpu=2")["costs"]
         self.assertEqual([row["name"] for row in costs["rows"]],
-                         ["dynaplan", "static fleet", "KEDA, vLLM guide", "KEDA, llm-d guide", "tuned HPA"])
+                         ["dynaplan", "static fleet", "KEDA, vLLM guide", "KEDA, llm-d guide", "tuned HPA", "HPA at 70 %", "fixed fleet"])
         self.assertIn("in GPU-hours", costs["text"])
         for row in costs["rows"]:
             self.assertAlmostEqual(row["cost"], row["gpu_hours"], places=4)

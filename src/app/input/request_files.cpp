@@ -51,9 +51,10 @@ struct FilePass {
     bool aggregated = false;  // some rows are not single requests
 };
 
-// Reads `text` if it is given, else the file.
+// Reads `text` if it is given, else the file. Prompts are added to `reuse`, if there is one.
 Result<FilePass> read_file_pass(RequestFiles::File& file, std::size_t index,
-                                std::optional<std::string_view> text) {
+                                std::optional<std::string_view> text,
+                                std::optional<wire::PrefixReuse>& reuse) {
     FilePass pass;
     if (file.rows) file.rows->clear();
     const auto take = [&](const wire::Arrivals& row, std::uint64_t line) {
@@ -64,6 +65,7 @@ Result<FilePass> read_file_pass(RequestFiles::File& file, std::size_t index,
         if (file.rows) file.rows->push_back(row);
     };
     wire::RequestTraceReader reader{file.options, take};
+    if (reuse) reader.read_prompts(std::bind_front(&wire::PrefixReuse::add, &*reuse));
     if (text) {
         reader.feed(*text);
     } else if (const auto fed = feed_request_file(file.path, reader); !fed) {
@@ -75,7 +77,11 @@ Result<FilePass> read_file_pass(RequestFiles::File& file, std::size_t index,
 
 class TraceScan {
 public:
-    explicit TraceScan(wire::RequestTraceOptions options) : options_{std::move(options)} {}
+    explicit TraceScan(wire::RequestTraceOptions options, bool read_hashes = false)
+        : options_{std::move(options)} {
+        out_.reads_hashes = read_hashes;
+        if (read_hashes) reuse_.emplace();
+    }
 
     // Reads `text` if it is given, else the file.
     TraceResult<void> add(const std::string& path, std::optional<std::string_view> text = {}) {
@@ -92,14 +98,16 @@ public:
             out_.warnings.push_back(path + ": is empty");
             return {};
         }
-        auto pass = read_file_pass(file, index, text);
+        auto pass = read_file_pass(file, index, text, reuse_);
         wire::RowTiming timing;
         if (pass && !pass->info.failure && pass->aggregated) {
             timing = wire::find_row_duration(pass->times, pass->info, options_, text || !not_regular);
             if (timing.refused) return tl::unexpected{TraceError{{prefix(path) + timing.doubt}, true}};
             if (timing.seconds != pass->info.row_seconds) {
                 file.options.row_seconds = timing.seconds;
-                pass = read_file_pass(file, index, text);
+                // The second reading of a prompt is no hit.
+                auto repeated = reuse_ ? std::make_optional<wire::PrefixReuse>() : std::nullopt;
+                pass = read_file_pass(file, index, text, repeated);
             }
         }
         if (!pass) return tl::unexpected{TraceError{pass.error(), false}};
@@ -148,6 +156,7 @@ public:
         if (carried_.count > 0)
             out_.warnings.push_back("carried over missing lengths in " + carried_.text(""));
         if (empty_.count > 0) out_.warnings.push_back("assuming no traffic in " + empty_.text("empty "));
+        if (reuse_) out_.reuse = reuse_->rates();
         return std::move(out_);
     }
 
@@ -285,6 +294,7 @@ private:
 
     wire::RequestTraceOptions options_;
     RequestFiles out_;
+    std::optional<wire::PrefixReuse> reuse_;
     wire::TimeExtent extent_;
     wire::TimeGrid times_;
     bool aggregated_ = false;
@@ -316,6 +326,8 @@ Result<void> RequestFiles::for_each(const std::function<void(const wire::Arrival
             continue;
         }
         wire::RequestTraceReader reader{file.options, take_in_period};
+        // The same rows must be invalid as in the scan.
+        if (reads_hashes) reader.read_prompts([](const wire::PromptBlocks&, double) {});
         if (auto fed = feed_request_file(file.path, reader); !fed) return fed;
         if (reader.finish().failure) return failure(file.path + ": changed while it was being read");
     }
@@ -323,10 +335,10 @@ Result<void> RequestFiles::for_each(const std::function<void(const wire::Arrival
 }
 
 TraceResult<RequestFiles> scan_request_files(const std::vector<std::string>& paths,
-                                             const wire::RequestTraceOptions& options) {
+                                             const wire::RequestTraceOptions& options, bool read_hashes) {
     if (const auto valid = options.validate(); !valid)
         return tl::unexpected{TraceError{valid.error(), false}};
-    TraceScan scan{options};
+    TraceScan scan{options, read_hashes};
     for (const std::string& path : paths) {
         if (const auto added = scan.add(path); !added) return tl::unexpected{added.error()};
     }

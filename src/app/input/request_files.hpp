@@ -14,6 +14,7 @@
 
 #include "core/result.hpp"
 #include "traffic/history_fleet.hpp"
+#include "wire/prompt/prefix_reuse.hpp"
 #include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 #include "wire/trace/time_extent.hpp"
@@ -44,15 +45,19 @@ struct RequestFiles {
     std::vector<std::string> warnings;
     std::string first_defect;       // an invalid row or a damaged file, if there is any
     traffic::HistoryFleet fleet{};  // only a Prometheus history has it
+    bool reads_hashes = false;
+    std::optional<wire::ReuseRates> reuse{};  // if block hashes were read and found
 
     // Delivers the valid rows in file order, without outliers.
     Result<void> for_each(const std::function<void(const wire::Arrivals&)>& take) const;
 };
 
 // Fails for unreadable, unrecognized, ambiguous or mixed files, for a trace without requests, and for more
-// than 1 % of invalid rows unless the options allow them. Shows progress on a terminal.
+// than 1 % of invalid rows unless the options allow them. Shows progress on a terminal. With
+// `read_hashes`, it also finds the reuse of prefixes, and a row with malformed block hashes is invalid.
 TraceResult<RequestFiles> scan_request_files(const std::vector<std::string>& paths,
-                                             const wire::RequestTraceOptions& options = {});
+                                             const wire::RequestTraceOptions& options = {},
+                                             bool read_hashes = false);
 TraceResult<RequestFiles> scan_request_text(std::string_view text, const wire::RequestTraceOptions& options);
 
 }  // namespace dynaplan::app

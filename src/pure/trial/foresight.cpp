@@ -123,6 +123,21 @@ private:
     double least_;
 };
 
+// Bisects for the fewest replicas of one role with which `best` still attains `least`.
+void shrink_role(StaticFleet& best, Role role, const Setup& setup, std::uint64_t seed, double least) {
+    std::int64_t low = std::max<std::int64_t>(least_of(setup)[role].count(), 1);
+    while (low < best.replicas[role].count()) {
+        PerRole<Replicas> replicas = best.replicas;
+        replicas[role] = Replicas{(low + replicas[role].count()) / 2};
+        StaticFleet fleet = static_fleet(setup, seed, replicas);
+        if (fleet.outcome.card.requests.attainment >= least) {
+            best = std::move(fleet);
+        } else {
+            low = replicas[role].count() + 1;
+        }
+    }
+}
+
 }  // namespace
 
 Demand demand_of(const Setup& s, std::uint64_t seed, Use use) {
@@ -205,18 +220,22 @@ StaticFleet smallest_static(const Setup& setup, std::uint64_t seed, const Outcom
 StaticFleet smallest_static(const Setup& setup, std::uint64_t seed, const Outcome& ample, double least) {
     StaticFleet best{size_of(ample), ample};
     // Decode goes first: its attainment drops sharply, which leaves most of the allowance to prefill.
-    for (const Role role : {Role::decode, Role::prefill}) {
-        std::int64_t low = std::max<std::int64_t>(least_of(setup)[role].count(), 1);
-        while (low < best.replicas[role].count()) {
-            PerRole<Replicas> replicas = best.replicas;
-            replicas[role] = Replicas{(low + replicas[role].count()) / 2};
-            StaticFleet fleet = static_fleet(setup, seed, replicas);
-            if (fleet.outcome.card.requests.attainment >= least) {
-                best = std::move(fleet);
-            } else {
-                low = replicas[role].count() + 1;
-            }
-        }
+    for (const Role role : {Role::decode, Role::prefill}) shrink_role(best, role, setup, seed, least);
+    return best;
+}
+
+StaticFleet cheapest_static(const Setup& setup, std::uint64_t seed, const Outcome& ample, double least) {
+    StaticFleet best = smallest_static(setup, seed, ample, least);
+    const auto gpus = [&](Role role) { return setup.fleet.role[role].engine.num_gpu; };
+    // The fewest prefill replicas that have more GPUs than one decode replica.
+    const Replicas traded{gpus(Role::decode) / gpus(Role::prefill) + 1};
+    while (best.replicas.decode < size_of(ample).decode &&
+           best.replicas.prefill - traded >= std::max(least_of(setup).prefill, Replicas{1})) {
+        StaticFleet other =
+            static_fleet(setup, seed, {best.replicas.prefill - traded, best.replicas.decode + Replicas{1}});
+        if (other.outcome.card.requests.attainment < least) break;
+        best = std::move(other);
+        shrink_role(best, Role::prefill, setup, seed, least);
     }
     return best;
 }

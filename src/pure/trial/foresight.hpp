@@ -49,5 +49,7 @@ StaticFleet best_static(const Setup&, std::uint64_t seed);
 StaticFleet smallest_static(const Setup&, std::uint64_t seed, const Outcome& ample);
 // The same for an attainment of `least` or more.
 StaticFleet smallest_static(const Setup&, std::uint64_t seed, const Outcome& ample, double least);
+// The same, but it also tries whether further decode replicas save more GPUs in prefill.
+StaticFleet cheapest_static(const Setup&, std::uint64_t seed, const Outcome& ample, double least);
 
 }  // namespace dynaplan::trial

@@ -39,17 +39,29 @@ HpaSettings bounded(const Setup& setup, const Outcome& ample) {
     return settings;
 }
 
+// The target is a share of the request rate that a replica carries by `demand`.
+HpaSettings rate_settings(double utilization, const Setup& setup, const Demand& demand,
+                          const Outcome& ample) {
+    const double rate = static_cast<double>(demand.requests()) / setup.length.count();
+    HpaSettings settings = bounded(setup, ample);
+    for (const Role role : all_roles) {
+        const double busy = recent_mean(demand.busy(role), demand.busy(role).size());
+        if (busy > 0.0) settings.role[role].target = utilization * rate / busy;
+    }
+    return settings;
+}
+
 class Tuner {
 public:
     Tuner(const Setup& setup, std::uint64_t seed, const Outcome& ample)
         : setup_{setup}, seed_{seed}, ample_{ample} {}
 
     [[nodiscard]] HpaRun tune() const {
+        constexpr double first_utilization = 0.8;
         constexpr double coarse = 1.3;
         constexpr double fine = 1.14;
         const Demand demand = demand_of(setup_, seed_, Use{});
-        const double rate = static_cast<double>(demand.requests()) / setup_.length.count();
-        HpaRun best = run_hpa(setup_, first_guess(demand, rate), seed_);
+        HpaRun best = run_hpa(setup_, rate_settings(first_utilization, setup_, demand, ample_), seed_);
         descend(best, coarse, std::nullopt);
 
         HpaSettings settings = best.settings;
@@ -76,18 +88,6 @@ public:
     }
 
 private:
-    // The request rate that a replica carries, less some headroom.
-    [[nodiscard]] HpaSettings first_guess(const Demand& demand, double rate) const {
-        constexpr double utilization = 0.8;
-        HpaSettings settings = bounded(setup_, ample_);
-        for (const Role role : all_roles) {
-            Hpa::Spec& spec = settings.role[role];
-            const double busy = recent_mean(demand.busy(role), demand.busy(role).size());
-            if (busy > 0.0) spec.target = utilization * rate / busy;
-        }
-        return settings;
-    }
-
     [[nodiscard]] double excess_shortfall(const HpaRun& run) const {
         const double shortfall = ample_.card.requests.attainment - run.outcome.card.requests.attainment;
         return std::max(shortfall - attainment_given_away, 0.0);
@@ -156,6 +156,11 @@ HpaSettings keda_settings(KedaGuide guide, const Setup& setup, const Outcome& am
         spec.scale_up_pods = Replicas{0};
     }
     return settings;
+}
+
+HpaSettings utilization_settings(double utilization, const Setup& setup, std::uint64_t seed,
+                                 const Outcome& ample) {
+    return rate_settings(utilization, setup, demand_of(setup, seed, Use{1.0, 1.0}), ample);
 }
 
 HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t seed) {

@@ -65,6 +65,9 @@ enum class KedaGuide : std::uint8_t {
 // HPA, so pollingInterval and cooldownPeriod have no effect.
 HpaSettings keda_settings(KedaGuide, const Setup&, const Outcome& ample);
 
+// An HPA on the request rate, at a share of the rate that a load test would find for one replica.
+HpaSettings utilization_settings(double utilization, const Setup&, std::uint64_t seed, const Outcome& ample);
+
 // Metrics are exact, whatever the engines' dialect. Those of the guides are current values, and the others
 // are means over the last 30 s.
 HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t seed);

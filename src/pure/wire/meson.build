@@ -9,7 +9,7 @@ wire_request_src = files('base/date_time.cpp', 'trace/json_splitter.cpp', 'trace
   'base/cell_text.cpp', 'trace/request_columns.cpp', 'trace/request_options.cpp', 'trace/request_values.cpp',
   'trace/request_doubts.cpp', 'trace/row_timing.cpp', 'trace/time_grid.cpp',
   'base/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp',
-  'trace/history_scope.cpp', 'stock/stock_file.cpp', 'known/known_files.cpp')
+  'trace/history_scope.cpp', 'stock/stock_file.cpp', 'known/known_files.cpp', 'prompt/prefix_reuse.cpp', 'prompt/prompt_blocks.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
 wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp',
   'step/margin_text.cpp', 'step/pool_text.cpp', 'step/summary_text.cpp', 'step/trial_text.cpp',

@@ -31,6 +31,7 @@ struct Arguments {
     RunOptions run;
     bool no_baselines = false;
     std::string baselines = "all";
+    std::optional<std::string> against;
     double progress_interval_s = RunOptions{}.progress_interval.count();
     bool json = false;
     std::optional<std::string> html;
@@ -66,6 +67,13 @@ void warn_of_unused_faults(const trial::Setup& setup, const Comparison& comparis
     }
 }
 
+Result<StatedBaseline> parse_against(const std::string& text, const RunOptions& run,
+                                     const trial::Setup& setup) {
+    if (run.baselines < BaselineSet::costs)
+        return failure("needs the baselines; remove --no-baselines or --baselines pools");
+    return parse_baseline(text, setup.fleet.mode);
+}
+
 int run(Arguments& a, const CLI::App& command) {
     for (const CLI::Option* option : command.parse_order()) a.request.flags.insert(option->get_name());
     tell_lines("warning: ", a.flags.warnings());
@@ -88,13 +96,20 @@ int run(Arguments& a, const CLI::App& command) {
     auto simulation = make_simulation(a.request);
     if (interrupted()) return exit_code::interrupted;
     if (!simulation) return tell_failure("simulate", simulation.error().message, exit_code::usage);
+    if (a.against) {
+        const auto stated = parse_against(*a.against, a.run, simulation->contestants.front().setup);
+        if (!stated)
+            return tell_failure("simulate", "--against " + *a.against + ": " + stated.error().message,
+                                exit_code::usage);
+        a.run.against = *stated;
+    }
     tell_lines("", simulation->assumptions);
     tell_lines("warning: ", simulation->remarks.warnings);
     for (Contestant& c : simulation->contestants) c.setup.detailed = a.html.has_value();
     const double requests = simulation->contestants.front().setup.fleet.traffic.trace.expected();
     if (requests > 1e6 && a.run.baselines >= BaselineSet::costs) {
         std::fprintf(stderr,
-                     "simulating %.1f million requests up to 50 times; use --minutes or --no-baselines for a "
+                     "simulating %.1f million requests up to 60 times; use --minutes or --no-baselines for a "
                      "quicker result\n",
                      requests / 1e6);
     }
@@ -156,6 +171,12 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
     simulate->add_option("--policy", a->policies, "Also compare a policy with these settings (repeatable)")
         ->type_name("NAME=FIELD=VALUE,...")
         ->allow_extra_args(false);
+    simulate
+        ->add_option(
+            "--against", a->against,
+            "What you run today: fixed=N, fixed=PREFILL,DECODE, hpa=PERCENT, keda-vllm or keda-llm-d "
+            "(default: the smallest fixed fleet that reaches slo_attainment)")
+        ->type_name("BASELINE");
     a->fleet.add_to(*simulate);
     simulate->add_option("--seeds", a->run.seeds, "Runs per policy (default: 3)")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1000}));

@@ -78,6 +78,11 @@ void conclude_costs(ordered_json& pools, const ordered_json& rows) {
     pools["text"] = text;
 }
 
+std::string period_saving_text(const ordered_json& row) {
+    if (row.contains("hindsight")) return "yardstick";
+    return row.contains("saving") ? fmt::format("{} %", std::lround(100.0 * row.value("saving", 0.0))) : "-";
+}
+
 }  // namespace
 
 void add_period_costs(ordered_json& summary, ordered_json rows, const Simulation& simulation,
@@ -95,12 +100,16 @@ void add_period_costs(ordered_json& summary, ordered_json rows, const Simulation
     text += ".";
     if (comparison.baselines) {
         const double largest = comparison.baselines->largest.front().card.requests.attainment;
-        const double own = comparison.policies.front().outcomes.front().card.requests.attainment;
-        text += largest < own - comparable_attainment
-                    ? " No static fleet within the limits reaches a comparable SLO attainment."
-                    : " The static fleet is the smallest with comparable SLO attainment.";
+        text += largest < setup.planner.slo_attainment / 100.0
+                    ? " No fixed fleet within the limits reaches slo_attainment."
+                    : " The fixed fleet is the smallest that reaches slo_attainment.";
         if (const auto& pools = comparison.baselines->pools; !pools.empty())
             text += fmt::format(" The baselines use only {}.", fmt::join(pools, " and "));
+        const double own = comparison.policies.front().outcomes.front().card.requests.attainment;
+        text += "\nThe yardsticks are chosen in hindsight. ";
+        text += largest < own - comparable_attainment
+                    ? "No static fleet within the limits reaches a comparable SLO attainment."
+                    : "The static fleet is the smallest with comparable SLO attainment.";
     }
     summary["costs"] = {{"priced", all_priced}, {"text", text}, {"rows", std::move(rows)}};
 }
@@ -111,12 +120,14 @@ std::string period_costs_text(const ordered_json& summary) {
     for (const ordered_json& r : rows) width = std::max(width, r.value("name", "").size());
     std::string out = fmt::format("\n{}\n{:<{}} {:>11} {:>14} {:>15}\n", summary["costs"].value("text", ""),
                                   "", width, "cost", "SLO attainment", rows[0].value("name", "") + " saves");
-    for (const ordered_json& r : rows)
-        out += fmt::format(
-            "{:<{}} {:>11.2f} {:>12.1f} % {:>15}{}\n", r.value("name", ""), width, r.value("cost", 0.0),
-            100.0 * r.value("attainment", 0.0),
-            r.contains("saving") ? fmt::format("{} %", std::lround(100.0 * r.value("saving", 0.0))) : "-",
-            r.contains("about") ? "  " + r.value("about", "") : "");
+    for (const bool yardsticks : {false, true}) {
+        for (const ordered_json& r : rows) {
+            if (r.contains("hindsight") != yardsticks) continue;
+            out += fmt::format("{:<{}} {:>11.2f} {:>12.1f} % {:>15}{}\n", r.value("name", ""), width,
+                               r.value("cost", 0.0), 100.0 * r.value("attainment", 0.0),
+                               period_saving_text(r), r.contains("about") ? "  " + r.value("about", "") : "");
+        }
+    }
     return out;
 }
 

@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <vector>
 
@@ -15,6 +16,9 @@
 namespace dynaplan::app {
 
 enum class InputOrigin : std::uint8_t { flag, setting, measured, assumed };
+
+// The source of a hit rate that is derived from a trace.
+inline constexpr std::string_view from_block_hashes = "block hashes";
 
 template <class T>
 struct Offer {

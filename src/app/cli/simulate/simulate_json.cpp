@@ -145,35 +145,67 @@ ordered_json overprovisioned_row(const Comparison::Baselines& b) {
         size);
 }
 
-ordered_json hpa_row(const Comparison::Baselines& b) {
-    const std::vector<trial::HpaRun>& runs = b.hpa;
-    const trial::HpaSettings& settings = runs.front().settings;
+std::string hpa_targets_text(const trial::HpaRun& run) {
+    const trial::HpaSettings& settings = run.settings;
     std::vector<double> targets;
     for (const Role role : all_roles) {
-        if (trial::size_of(runs.front().outcome)[role].count() > 0)
-            targets.push_back(settings.role[role].target);
+        if (trial::size_of(run.outcome)[role].count() > 0) targets.push_back(settings.role[role].target);
     }
-    return autoscaler_row(
-        "tuned HPA", runs,
-        fmt::format("{:.3g} {}", fmt::join(targets, " / "),
-                    settings.metric == trial::HpaMetric::in_flight ? "in flight" : "requests/s"),
-        b);
+    return fmt::format("{:.3g} {}", fmt::join(targets, " / "),
+                       settings.metric == trial::HpaMetric::in_flight ? "in flight" : "requests/s");
 }
 
-ordered_json cost_rows(const ordered_json& contestants, const std::optional<Comparison::Baselines>& b) {
+ordered_json hpa_row(const Comparison::Baselines& b) {
+    return autoscaler_row("tuned HPA", b.hpa, hpa_targets_text(b.hpa.front()), b);
+}
+
+ordered_json keda_row(trial::KedaGuide guide, const Comparison::Baselines& b) {
+    const bool vllm = guide == trial::KedaGuide::vllm;
+    const std::vector<trial::HpaRun>& runs = vllm ? b.keda_vllm : b.keda_llm_d;
+    return autoscaler_row(vllm ? "KEDA, vLLM guide" : "KEDA, llm-d guide", runs,
+                          fmt::format("{:g} {}", runs.front().settings.role.decode.target,
+                                      vllm ? "waiting" : "running or 1 waiting"),
+                          b);
+}
+
+ordered_json usual_hpa_row(const Comparison::Baselines& b) {
+    return autoscaler_row(fmt::format("HPA at {:g} %", 100.0 * usual_utilization), b.usual_hpa,
+                          hpa_targets_text(b.usual_hpa.front()), b);
+}
+
+// The fleet that the verdict compares with.
+ordered_json baseline_row(const Comparison::Baselines& b, const std::optional<StatedBaseline>& against) {
+    if (!against) return static_row("fixed fleet", b.fixed);
+    if (const auto* guide = std::get_if<trial::KedaGuide>(&*against)) return keda_row(*guide, b);
+    if (const auto* hpa = std::get_if<UtilizationHpa>(&*against))
+        return autoscaler_row(
+            "your HPA", b.stated_hpa,
+            fmt::format("{:g} %, or {}", 100.0 * hpa->utilization, hpa_targets_text(b.stated_hpa.front())),
+            b);
+    return static_row("your fleet", b.stated_fixed);
+}
+
+ordered_json in_hindsight(ordered_json row) {
+    row["hindsight"] = true;
+    return row;
+}
+
+ordered_json cost_rows(const ordered_json& contestants, const std::optional<Comparison::Baselines>& b,
+                       const std::optional<StatedBaseline>& against) {
     ordered_json rows = ordered_json::array();
     for (const ordered_json& row : contestants) {
         if (!row.contains("pool")) rows.push_back(row);
     }
     if (!b) return rows;
-    const auto keda_row = [&b](const char* name, const std::vector<trial::HpaRun>& runs, const char* metric) {
-        return autoscaler_row(name, runs,
-                              fmt::format("{:g} {}", runs.front().settings.role.decode.target, metric), *b);
-    };
-    rows.insert(rows.end(),
-                {static_row("static fleet", b->comparable_static),
-                 keda_row("KEDA, vLLM guide", b->keda_vllm, "waiting"),
-                 keda_row("KEDA, llm-d guide", b->keda_llm_d, "running or 1 waiting"), hpa_row(*b)});
+    rows.insert(rows.end(), {in_hindsight(static_row("static fleet", b->comparable_static)),
+                             keda_row(trial::KedaGuide::vllm, *b), keda_row(trial::KedaGuide::llm_d, *b),
+                             in_hindsight(hpa_row(*b)), usual_hpa_row(*b), baseline_row(*b, {})});
+    if (against && !std::holds_alternative<trial::KedaGuide>(*against))
+        rows.push_back(baseline_row(*b, against));
+    const ordered_json name = baseline_row(*b, against)["name"];
+    for (ordered_json& row : rows) {
+        if (row["policy"] == false && row["name"] == name) row["baseline"] = true;
+    }
     return rows;
 }
 
@@ -182,8 +214,11 @@ FleetResult result_of(const ordered_json& row) {
             row["attainment"].get<double>()};
 }
 
-RunFacts facts_of(const trial::Setup& setup, bool at_budget) {
-    RunFacts run{.length = setup.length, .at_budget = at_budget};
+RunFacts facts_of(const trial::Setup& setup, const Comparison::Baselines& b, bool at_budget) {
+    RunFacts run{.length = setup.length,
+                 .at_budget = at_budget,
+                 .setting = setup.planner.slo_attainment / 100.0,
+                 .reachable = result_of(overprovisioned_row(b)).attainment};
     for (const Role role : all_roles) {
         if (has_role(setup.fleet.mode, role))
             run.startup = std::max(run.startup, setup.fleet.role[role].startup.typical);
@@ -191,8 +226,7 @@ RunFacts facts_of(const trial::Setup& setup, bool at_budget) {
     return run;
 }
 
-void add_baselines(ordered_json& out, const Comparison::Baselines& b, const RunFacts& run,
-                   const std::vector<Input>& inputs) {
+void add_baselines(ordered_json& out, const Comparison::Baselines& b) {
     const ordered_json hpa = hpa_row(b);
     const ordered_json fixed = static_row("best static fleet", b.best_static);
     const ordered_json oracle = oracle_row(b);
@@ -207,17 +241,43 @@ void add_baselines(ordered_json& out, const Comparison::Baselines& b, const RunF
         add_ratio("gpu_hours_over_clairvoyant", "gpu_hours", oracle);
         add_ratio("goodput_per_gpu_over_best_static", "goodput_per_gpu_rps", fixed);
     }
-    const ScalingVerdict v =
-        judge_scaling(result_of(rows[0]), result_of(static_row("static fleet", b.comparable_static)),
-                      result_of(hpa), result_of(ample).attainment, run, inputs);
+}
+
+std::string baseline_title(const Comparison::Baselines& b, const RunFacts& run, bool stated) {
+    if (stated) return "the baseline that you stated";
+    if (b.fixed_goal >= run.setting)
+        return fmt::format("the smallest fixed fleet that reaches slo_attainment ({:g} %)",
+                           100.0 * run.setting);
+    return fmt::format(
+        "the smallest fixed fleet that attains {:.1f} %, since none within the limits reaches "
+        "slo_attainment",
+        100.0 * b.fixed_goal);
+}
+
+ordered_json verdict_json(const ordered_json& policy, const Comparison::Baselines& b,
+                          const std::optional<StatedBaseline>& against, const RunFacts& run,
+                          const std::vector<Input>& inputs) {
+    const JudgedFleets fleets{
+        .policy = result_of(policy),
+        .baseline = result_of(baseline_row(b, against)),
+        .stated = against.has_value(),
+        .untuned = {result_of(usual_hpa_row(b)), result_of(keda_row(trial::KedaGuide::vllm, b)),
+                    result_of(keda_row(trial::KedaGuide::llm_d, b))},
+        .comparable_static = result_of(static_row("static fleet", b.comparable_static)),
+        .tuned_hpa = result_of(hpa_row(b))};
+    const ScalingVerdict v = judge_scaling(fleets, run, inputs);
     ordered_json verdict{{"outcome", v.outcome},
                          {"text", fmt::format("{}", fmt::join(v.sentences, " "))},
                          {"sentences", v.sentences}};
-    for (const auto& [key, r] : {std::pair{"policy", &v.policy}, {"static", &v.fixed}, {"hpa", &v.hpa}}) {
+    for (const auto& [key, r] : {std::pair{"policy", &fleets.policy},
+                                 {"static", &fleets.comparable_static},
+                                 {"hpa", &fleets.tuned_hpa},
+                                 {"baseline", &fleets.baseline}}) {
         verdict[key] = {{"name", r->name}, {"gpu_hours", r->gpu_hours}, {"attainment", r->attainment}};
-        if (r != &v.policy) verdict[key].update({{"about", r->about}, {"saving", v.saving(*r)}});
+        if (r != &fleets.policy) verdict[key].update({{"about", r->about}, {"saving", fleets.saving(*r)}});
     }
-    out["verdict"] = std::move(verdict);
+    verdict["baseline"].update({{"stated", fleets.stated}, {"title", baseline_title(b, run, fleets.stated)}});
+    return verdict;
 }
 
 ordered_json inputs_of(const std::vector<Input>& inputs) {
@@ -312,9 +372,13 @@ std::string summary_json(const Simulation& s, const RunOptions& options, const C
         out["notes"].push_back(
             fmt::format("{} reached max_gpu_budget ({} GPUs); --set max_gpu_budget=-1 removes this limit",
                         comparison.policies.front().name, setup.planner.max_gpu_budget));
-    add_period_costs(out, cost_rows(out["rows"], comparison.baselines), s, comparison);
-    if (comparison.baselines && !comparison.baselines->clairvoyant.empty())
-        add_baselines(out, *comparison.baselines, facts_of(setup, at_budget), s.remarks.inputs);
+    add_period_costs(out, cost_rows(out["rows"], comparison.baselines, options.against), s, comparison);
+    if (const auto& b = comparison.baselines; b && !b->clairvoyant.empty()) {
+        add_baselines(out, *b);
+        ordered_json verdict = verdict_json(out["rows"][0], *b, options.against,
+                                            facts_of(setup, *b, at_budget), s.remarks.inputs);
+        out["verdict"] = std::move(verdict);
+    }
     return line_of(out) + "\n";
 }
 

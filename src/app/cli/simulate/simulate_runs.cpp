@@ -199,6 +199,44 @@ JobStage tuned_baselines(const trial::Setup& base, const RunOptions& options, bo
     return jobs;
 }
 
+SizedJob utilization_job(const trial::Setup& base, const RunOptions& options, double utilization,
+                         const Outcomes& largest, std::vector<trial::HpaRun>& runs) {
+    return job_on(base, static_cast<double>(options.seeds), [&, utilization](const trial::Setup& setup) {
+        const auto settings = trial::utilization_settings(utilization, setup, options.seed, largest.front());
+        for (std::size_t i = 0; i < largest.size() && !interrupted(); ++i)
+            runs.push_back(trial::run_hpa(setup, settings, options.seed + i));
+    });
+}
+
+// Adds the runs of the seeds that `fleets` lacks.
+void run_fixed_fleet(std::vector<trial::StaticFleet>& fleets, PerRole<Replicas> replicas,
+                     const trial::Setup& setup, const RunOptions& options) {
+    while (std::ssize(fleets) < options.seeds && !interrupted())
+        fleets.push_back(trial::static_fleet(setup, options.seed + fleets.size(), replicas));
+}
+
+// What a user could have run instead, apart from the guides for KEDA.
+void add_alternatives(JobStage& jobs, const trial::Setup& base, const RunOptions& options,
+                      Comparison::Baselines& b) {
+    constexpr double search_runs = 6.0;
+    const auto seeds = static_cast<double>(options.seeds);
+    jobs.push_back(job_on(base, search_runs + seeds, [&](const trial::Setup& setup) {
+        const double setting = setup.planner.slo_attainment / 100.0;
+        const double most = b.largest.front().card.requests.attainment;
+        b.fixed_goal = most >= setting ? setting : std::max(0.0, most - comparable_attainment);
+        b.fixed.push_back(trial::cheapest_static(setup, options.seed, b.largest.front(), b.fixed_goal));
+        run_fixed_fleet(b.fixed, b.fixed.front().replicas, setup, options);
+    }));
+    jobs.push_back(utilization_job(base, options, usual_utilization, b.largest, b.usual_hpa));
+    if (!options.against) return;
+    if (const auto* hpa = std::get_if<UtilizationHpa>(&*options.against))
+        jobs.push_back(utilization_job(base, options, hpa->utilization, b.largest, b.stated_hpa));
+    if (const auto* replicas = std::get_if<PerRole<Replicas>>(&*options.against))
+        jobs.push_back(job_on(base, seeds, [&, replicas](const trial::Setup& setup) {
+            run_fixed_fleet(b.stated_fixed, *replicas, setup, options);
+        }));
+}
+
 void add_comparable_static(const trial::Setup& setup, const trial::Outcome& policy, std::uint64_t seed,
                            Comparison::Baselines& b) {
     const trial::Outcome& ample = b.largest.front();
@@ -257,6 +295,7 @@ Comparison compare(const std::vector<Contestant>& contestants, const RunOptions&
         }
         stages.push_back({bounds_job(base, options.seed, b)});
         stages.push_back(tuned_baselines(base, options, options.baselines == BaselineSet::all && !pooled, b));
+        add_alternatives(stages.back(), base, options, b);
         stages.emplace_back().push_back(
             job_on(base, 4.0 + static_cast<double>(seeds), [&](const trial::Setup& setup) {
                 add_comparable_static(setup, all.policies.front().outcomes.front(), options.seed, b);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "app/cli/simulate/stated_baseline.hpp"
 #include "trial/foresight.hpp"
 #include "trial/hpa.hpp"
 #include "trial/trial.hpp"
@@ -24,7 +25,7 @@ struct Contestant {
 enum class BaselineSet : std::uint8_t {
     none,
     pools,  // each pool alone
-    costs,  // the comparable static fleet, KEDA and the tuned HPA
+    costs,  // fixed fleets, KEDA and the HPAs
     all,    // without pools also Dynamo's planner, the best static fleet and the oracle
 };
 
@@ -34,7 +35,10 @@ struct RunOptions {
     std::int64_t threads = 0;  // 0: as many as there are processors
     BaselineSet baselines = BaselineSet::all;
     Seconds progress_interval{30.0};  // between two lines, if standard error is no terminal
+    std::optional<StatedBaseline> against{};
 };
+
+inline constexpr double usual_utilization = 0.7;
 
 // One outcome for each seed.
 using Outcomes = std::vector<trial::Outcome>;
@@ -50,7 +54,12 @@ struct Comparison {
         Outcomes clairvoyant;  // this and the next may be empty
         std::vector<trial::StaticFleet> best_static;
         std::vector<trial::StaticFleet> comparable_static;  // matches the first policy's attainment
-        std::vector<trial::HpaRun> hpa;
+        std::vector<trial::StaticFleet> fixed;              // the smallest that reaches `fixed_goal`
+        double fixed_goal = 0.0;  // slo_attainment, or less if the largest fleet misses that
+        std::vector<trial::StaticFleet> stated_fixed;  // this and the next are empty unless stated
+        std::vector<trial::HpaRun> stated_hpa;
+        std::vector<trial::HpaRun> usual_hpa;
+        std::vector<trial::HpaRun> hpa;  // tuned in hindsight
         std::vector<trial::HpaRun> keda_vllm;
         std::vector<trial::HpaRun> keda_llm_d;
         std::vector<std::string> pools;  // that they all use

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "app/cli/simulate/simulated_pools.hpp"
@@ -44,6 +45,25 @@ bool describes_fleet(std::string_view field) {
            field.starts_with("capabilities.") || field == "startup_time_s" ||
            field == "profile_results_dir" || field == "speculative_nextn" || field == "price" ||
            field == "prefill_price";
+}
+
+std::string reuse_note(const wire::ReuseRates& reuse) {
+    constexpr double nearly_all = 0.99;
+    constexpr double million = 1e6;
+    std::string note = fmt::format(
+        "kv_hit_rate is an upper bound: by the trace's hashes, in blocks of {:g} tokens, {:.0f} % of the "
+        "prompt "
+        "tokens hit one shared cache without a limit.\nWith a cache of {:g} million tokens {:.0f} % hit, and "
+        "with "
+        "{:g} million {:.0f} %. Replicas with separate caches hit less. Set --kv-hit-rate if you know your "
+        "rate.",
+        reuse.block_tokens, 100.0 * reuse.unlimited, wire::ReuseRates::large_cache_tokens / million,
+        100.0 * reuse.large_cache, wire::ReuseRates::small_cache_tokens / million, 100.0 * reuse.small_cache);
+    if (reuse.hashed_share < nearly_all)
+        note +=
+            fmt::format("\nThe hashes cover only {:.0f} % of the prompt tokens. The others count as misses.",
+                        100.0 * reuse.hashed_share);
+    return note;
 }
 
 class Maker {
@@ -198,13 +218,17 @@ private:
             if (!recording_ || request_.config.config || warning.starts_with("--"))
                 remarks_.warnings.push_back(warning);
         }
-        const WorkloadOptions& w = request_.workload;
+        WorkloadOptions& w = request_.workload;
+        w.read_hashes =
+            !request_.fleet.kv_hit_rate &&
+            !sources_.measured<double>([](const trial::Measurements& m) { return m.hit_rate; }).value;
         auto workload =
             recording_ && !w.source ? make_workload(w, *recording_) : make_workload(w, loaded->config);
         if (!workload) return tl::unexpected{workload.error()};
         if (workload->assumptions.empty() && w.reader != wire::RequestTraceOptions{})
             return failure("--columns, --time-unit and the other trace options require a request trace");
         sources_.measurements.emplace_back("Prometheus", workload->measured);
+        if (workload->reuse) offer_hit_rate(*workload->reuse);
         const bool mode_changed = choose_mode(loaded->config.planner.mode);
         describe(*workload);
         if (w.start_time) start_ = schedule::parse_time(*w.start_time, std::nullopt);
@@ -225,6 +249,13 @@ private:
         if (!dated) return tl::unexpected{dated.error()};
         stock_has_dates_ = *dated;
         return own;
+    }
+
+    void offer_hit_rate(const wire::ReuseRates& reuse) {
+        constexpr double steps = 1000.0;  // further digits are noise
+        sources_.measurements.emplace_back(
+            from_block_hashes, trial::Measurements{.hit_rate = std::round(steps * reuse.unlimited) / steps});
+        remarks_.notes.push_back(reuse_note(reuse));
     }
 
     void set_prices(sim::FleetConfig& fleet, const PriceConfig& price) {

@@ -132,13 +132,14 @@ constexpr const char* legend =
 std::string verdict_text(const ordered_json& verdict) {
     const auto sentences = verdict["sentences"].get<std::vector<std::string>>();
     std::string out =
-        "\n" + sentences.front() +
-        "\nAgainst the smallest static fleet with comparable SLO attainment, and an HPA tuned in "
-        "hindsight:\n";
-    for (const char* key : {"policy", "static", "hpa"}) {
+        fmt::format("\n{}\nAgainst {}:\n", sentences.front(), text_at(verdict["baseline"], "title"));
+    const std::size_t width =
+        std::max(text_at(verdict["policy"], "name").size(), text_at(verdict["baseline"], "name").size());
+    for (const char* key : {"policy", "baseline"}) {
         const ordered_json& r = verdict[key];
-        out += fmt::format("  {:<12} {:>9.2f} GPU-hours {:>6.1f} % SLO attainment{}\n", text_at(r, "name"),
-                           number_at(r, "gpu_hours"), 100.0 * number_at(r, "attainment"), about_text(r));
+        out +=
+            fmt::format("  {:<{}} {:>9.2f} GPU-hours {:>6.1f} % SLO attainment{}\n", text_at(r, "name"),
+                        width, number_at(r, "gpu_hours"), 100.0 * number_at(r, "attainment"), about_text(r));
     }
     for (std::size_t i = 1; i < sentences.size(); ++i) out += sentences[i] + "\n";
     return out;
@@ -149,8 +150,8 @@ std::string verdict_text(const ordered_json& verdict) {
 std::string summary_text(const std::string& summary) {
     const ordered_json s = ordered_json::parse(summary);
     return introduction(s) + inputs_text(s["inputs"]) + table_text(s["rows"]) + late_text(s["rows"]) +
-           legend + (s.contains("verdict") ? verdict_text(s["verdict"]) : "") +
-           (s.contains("pools") ? pool_costs_text(s) : "") + period_costs_text(s);
+           legend + (s.contains("pools") ? pool_costs_text(s) : "") + period_costs_text(s) +
+           (s.contains("verdict") ? verdict_text(s["verdict"]) : "");
 }
 
 }  // namespace dynaplan::app

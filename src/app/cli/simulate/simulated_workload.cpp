@@ -91,12 +91,13 @@ Result<Workload> read_trace(const std::string& source, const WorkloadOptions& o,
     reader.supplied = {o.isl.has_value(), o.osl.has_value()};
     const auto trace =
         is_url ? read_prometheus_history({source, o.history, o.reader, std::nullopt, true}, config)
-               : scan_request_files(*files, reader);
+               : scan_request_files(*files, reader, o.read_hashes);
     if (!trace) return failure(trace.error().message);
     Workload workload = empty_workload(o);
     workload.warnings = trace->warnings;
     workload.assumptions = trace->assumptions;
     workload.measured = measurements_of(trace->fleet);
+    workload.reuse = trace->reuse;
     workload.about = fmt::format("{} ({})", source, trace->origin);
     workload.unknown = trace->unknown;
     constexpr TimePoint year_2001 = at_seconds(1e9);  // smaller numbers have another origin

@@ -100,9 +100,11 @@ function comparisonCard(data) {
 }
 
 function periodCard({costs}) {
+  const rows = [...costs.rows.filter((row) => !row.hindsight), ...costs.rows.filter((row) => row.hindsight)];
+  const saving = (row) => 'saving' in row ? `${fixed(100 * row.saving, 0)}%` : '';
   return tableCard('Cost of the period', costs.text, ['Fleet', ...['Cost', 'SLO attainment', `${costs.rows[0].name} saves`].map((name) => ({name, kind: 'number'}))],
-    costs.rows.map((row) => [[row.name, element('small', row.about)], fixed(row.cost, 2), `${fixed(100 * row.attainment, 1)}%`,
-      'saving' in row ? `${fixed(100 * row.saving, 0)}%` : '']));
+    rows.map((row) => [[row.name, element('small', row.about)], fixed(row.cost, 2), `${fixed(100 * row.attainment, 1)}%`,
+      row.hindsight ? 'yardstick' : saving(row)]));
 }
 
 function poolCards({pools, rows}) {
@@ -140,8 +142,11 @@ function decisionCards({data, time, panels: shown}) {
 function verdictParagraphs({verdict}) {
   if (!verdict) return [];
   const [conclusion, ...details] = verdict.sentences;
+  const {baseline, policy} = verdict;
+  const figures = (fleet) => `attains ${fixed(100 * fleet.attainment, 1)}% on ${fixed(fleet.gpu_hours, 2)} GPU-hours`;
   return [element('p', [element('strong', conclusion)]),
-    element('p', [`The smallest static fleet with comparable SLO attainment has ${verdict.static.about}.`, ...details].join(' '))];
+    element('p', `The comparison is with ${baseline.title}: ${baseline.name} (${baseline.about}). It ${figures(baseline)}, and ${policy.name} ${figures(policy)}.`),
+    element('p', details.join(' '))];
 }
 
 function drawSimulation(data) {

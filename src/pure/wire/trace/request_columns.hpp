@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "wire/prompt/prompt_blocks.hpp"
 #include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 
@@ -102,6 +103,9 @@ struct RawRow {
     bool lengths_optional = false;  // missing lengths are carried over
     PerCachedColumn<RawCell> cached{};
     std::vector<RawCell> unused{};  // of RequestLayout::unused; only in the first rows
+    RawCell hashes{};               // these two are set only on request, and become `blocks`
+    RawCell block_size{};
+    PromptBlocks blocks{};
 };
 // The cell of a column of RequestLayout::names.
 using CellAt = std::function<RawCell(std::size_t)>;

@@ -348,6 +348,7 @@ struct RequestJson::State {
     DomParser parser;
     dom::element root;
     RecordShape shape;
+    bool reads_hashes = false;
     std::uint64_t records = 0;
     ReportedRequests reported;
     std::vector<std::string> arrays_read;
@@ -388,6 +389,12 @@ void RequestJson::State::emit_record(MaybeElement record, MaybeElement holder, s
     } else if (layout.format == RequestFormat::aiperf) {
         other_isl = descendant_at(record, {"metrics", "error_isl", "value"});
     }
+    if (reads_hashes) {
+        const MaybeElement replay = member_at(member_at(record, "request"), "replay");
+        row.hashes =
+            raw_cell(replay ? member_at(replay, "input_sequence_hashes") : member_at(record, "hash_ids"));
+        row.block_size = raw_cell(member_at(replay, "trace_block_size"));
+    }
     // Logs also have lines that are not requests. These have neither length, and no sign of a failure.
     row.lengths_optional =
         layout.has_count() || layout.format == RequestFormat::dynamo ||
@@ -423,6 +430,8 @@ RequestJson::RequestJson(TakeRawRow take) : state_{std::make_unique<State>()} {
     state_->take = std::move(take);
 }
 RequestJson::~RequestJson() = default;
+
+void RequestJson::read_hashes() { state_->reads_hashes = true; }
 
 bool RequestJson::parse(std::string_view text) {
     if (state_->parser.parse(text).get(state_->root) == simdjson::SUCCESS) return true;

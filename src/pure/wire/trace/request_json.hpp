@@ -22,6 +22,8 @@ public:
     RequestJson(const RequestJson&) = delete;
     RequestJson& operator=(const RequestJson&) = delete;
 
+    // Rows get the cells of their block hashes.
+    void read_hashes();
     // False for invalid JSON. `open` and `emit` work on the document that was parsed last.
     bool parse(std::string_view text);
     LayoutMatch open(const RequestTraceOptions& options);

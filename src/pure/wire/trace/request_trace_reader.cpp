@@ -43,6 +43,25 @@ std::string_view binary_kind(std::string_view start) {
     return start.find('\0') != std::string_view::npos ? "binary or UTF-32" : "";
 }
 
+// Replaces the cells of the hashes by the blocks.
+Result<void> read_row_blocks(RawRow& row, std::optional<RequestFormat> format) {
+    constexpr double bailian_block_tokens = 16.0;
+    const std::string name = format == RequestFormat::dynamo ? "input_sequence_hashes" : "hash_ids";
+    const RawCell hashes = std::exchange(row.hashes, {});
+    const RawCell size = std::exchange(row.block_size, {});
+    if (hashes.number) return failure(name + " must be a list, but is a number");
+    auto blocks = parse_block_hashes(hashes.text);
+    if (!blocks) return failure(name + " " + blocks.error().message);
+    row.blocks = std::move(*blocks);
+    if (format == RequestFormat::bailian) row.blocks.block_tokens = bailian_block_tokens;
+    if (!size.number && is_missing_value(size.text)) return {};
+    const double tokens = size.number ? *size.number : parse_cell_number(size.text, '.').value_or(0.0);
+    if (tokens < 1.0 || tokens > request_length_max)
+        return failure("trace_block_size must be a number of tokens");
+    row.blocks.block_tokens = tokens;
+    return {};
+}
+
 }  // namespace
 
 class RequestTraceReader::State {
@@ -55,6 +74,11 @@ public:
           table_{row_taker(), limits.line_bytes_max},
           json_{row_taker()},
           splitter_{[this](std::string_view text) { add_document(text); }, limits.line_bytes_max / 8} {}
+
+    void read_prompts(TakePrompt take) {
+        take_prompt_ = std::move(take);
+        json_.read_hashes();
+    }
 
     bool feed(std::string_view bytes) {
         if (!info_.failure) lines_.feed(bytes);
@@ -87,8 +111,15 @@ private:
     TakeRawRow row_taker() {
         return [this](RawRow row, const CellAt& cell_at, const HasFailed& has_failed) {
             values_->fill(row, cell_at, has_failed);
+            if (take_prompt_ && row.error.empty()) add_blocks(row, cell_at);
             add_row(std::move(row));
         };
+    }
+
+    void add_blocks(RawRow& row, const CellAt& cell_at) const {
+        if (hashes_column_) row.hashes = cell_at(*hashes_column_);
+        if (const auto read = read_row_blocks(row, info_.format); !read)
+            row.error = read.error().message + " (with --kv-hit-rate, hashes are not read)";
     }
 
     // A sample would pass for a much lighter load.
@@ -303,6 +334,9 @@ private:
         if (!layout->duplicate.empty())
             info_.failure = {line,
                              "duplicate column " + quote_cell(layout->duplicate) + "; rename or remove one"};
+        for (std::size_t i = 0; i < layout->names.size(); ++i) {
+            if (fold_name(layout->names[i]) == "hashids") hashes_column_ = i;
+        }
         values_ = std::make_unique<RequestValues>(std::move(*layout), options_, info_);
         return true;
     }
@@ -343,6 +377,7 @@ private:
 
     void convert(const RawRow& row) {
         const auto arrivals = values_->convert(row);
+        if (arrivals && take_prompt_ && arrivals->requests == 1.0) take_prompt_(row.blocks, arrivals->isl);
         if (arrivals) return take_(*arrivals, row.line);
         const bool incomplete =
             is_table_ ? row.error.empty() && row.cells[osl_column].text.empty() : !row.error.empty();
@@ -355,6 +390,7 @@ private:
 
     RequestTraceOptions options_;
     Take take_;
+    TakePrompt take_prompt_;  // may be empty
     std::size_t bytes_max_;
     TraceLines lines_;
     RequestTable table_;
@@ -374,6 +410,7 @@ private:
 
     std::unique_ptr<RequestValues> values_;  // set once the layout is known
     bool is_table_ = false;
+    std::optional<std::size_t> hashes_column_;
     RequestValues::Sample sample_;
     bool saw_length_ = false;
     bool settled_ = false;
@@ -388,6 +425,7 @@ RequestTraceReader::RequestTraceReader(const RequestTraceOptions& options, Take 
     : state_{std::make_unique<State>(options, std::move(take), limits)} {}
 RequestTraceReader::~RequestTraceReader() = default;
 
+void RequestTraceReader::read_prompts(TakePrompt take) { state_->read_prompts(std::move(take)); }
 bool RequestTraceReader::feed(std::string_view bytes) { return state_->feed(bytes); }
 RequestTraceInfo RequestTraceReader::finish() { return state_->finish(); }
 

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string_view>
 
+#include "wire/prompt/prompt_blocks.hpp"
 #include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 #include "wire/trace/trace_damage.hpp"
@@ -22,6 +23,7 @@ inline constexpr TraceReaderLimits request_trace_limits{std::size_t{16} << 20U};
 class RequestTraceReader {
 public:
     using Take = std::function<void(const Arrivals&, std::uint64_t line)>;
+    using TakePrompt = std::function<void(const PromptBlocks&, double tokens)>;
 
     // `options` must be valid.
     RequestTraceReader(const RequestTraceOptions& options, Take take,
@@ -30,6 +32,9 @@ public:
     RequestTraceReader(const RequestTraceReader&) = delete;
     RequestTraceReader& operator=(const RequestTraceReader&) = delete;
 
+    // Also delivers the prompt of each row that is one request. Malformed block hashes then make a row
+    // invalid. Call it before `feed`.
+    void read_prompts(TakePrompt take);
     // False once the file is known to be unusable.
     bool feed(std::string_view bytes);
     RequestTraceInfo finish();
