@@ -128,14 +128,15 @@ class SimulateProgram(unittest.TestCase):
             self.assertEqual((said["inputs"]["decode.dp_ranks"]["value"], said["inputs"]["decode.num_gpu"]["value"]), (4, 4))
             self.assertAlmostEqual(said["rows"][0]["itl_ms"][0] * (1 - 0.18 * rate) / 20, 1, delta=0.2, msg=(dialect, rate))
 
-    def test_autoscaling_pays_for_a_short_peak(self) -> None:
+    def test_a_short_peak_saves_much_at_a_lower_attainment(self) -> None:
         rates = [1] * 5 + [1.5, 2, 3, 4, 5, 6, 7, 7, 6, 4, 2] + [1] * 30
         rows = (f"{60 * minute},{60 * rate},1000,2" for minute, rate in enumerate(rates))
         (self.folder / "peak.csv").write_text("\n".join(["time,requests,isl,osl", *rows, ""]))
         said = json.loads(self.simulate("peak.csv", "--seeds", "1", "--set", "mode=prefill", "--set", "ttft=5000", "--startup", "10",
                                         "--pass-time", "6,1000,20,0.1", "--json").stdout)
         verdict = said["verdict"]
-        self.assertEqual(verdict["outcome"], "pays", verdict)
+        self.assertEqual(verdict["outcome"], "trade_off", verdict)
+        self.assertGreater(verdict["baseline"]["saving"], 0.5)
         self.assertGreaterEqual(verdict["static"]["attainment"], verdict["policy"]["attainment"] - 0.01)
         self.assertLess(verdict["static"]["gpu_hours"], said["rows"][-1]["gpu_hours"])
         for other in (verdict["static"], verdict["hpa"]):
