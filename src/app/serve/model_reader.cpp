@@ -62,8 +62,13 @@ void ModelReader::read(DesiredModelReader::Input input, std::function<void(const
 }
 
 void ModelReader::store_records(std::string json) {
-    boost::asio::post(thread_, [this, json = std::move(json)]() mutable {
-        store(records_, std::move(json), "status lacks the models that were removed");
+    const std::lock_guard lock{mutex_};
+    if (std::exchange(waiting_records_, std::move(json))) return;
+    boost::asio::post(records_thread_, [this] {
+        std::unique_lock taking{mutex_};
+        std::string newest = std::exchange(waiting_records_, std::nullopt).value_or("");
+        taking.unlock();
+        store(records_, std::move(newest), "status lacks the models that were removed");
     });
 }
 

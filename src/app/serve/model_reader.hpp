@@ -1,10 +1,12 @@
 // Reads the desired models beside the loop, and keeps what a later process needs: the accepted annotations,
 // the names of the models that ran, and the last good configuration.
 //
-// The loop's thread. The calls take effect in order, on one other thread.
+// The loop's thread. read() and keep_file() take effect in order, on one other thread. The records are
+// written on a third, so that no read waits for them.
 #pragma once
 
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +30,7 @@ public:
     [[nodiscard]] std::vector<ModelRecord> take_stored_records() { return std::move(stored_records_); }
 
     void read(DesiredModelReader::Input, std::function<void(const DesiredModels&)> done);
+    // Of several that wait for the disk, only the last is written.
     void store_records(std::string json);
     // The file is in force as it was last read.
     void keep_file();
@@ -46,12 +49,15 @@ private:
     std::optional<std::string> last_good_;
     bool discovers_;
     std::vector<ModelRecord> stored_records_;
-    // From the first read() on, only the other thread uses these.
+    // From the first read() on, only `thread_` uses these.
     DesiredModelReader reader_;
     std::optional<ConfigCopy> copy_;
     StoredFile annotations_{"_annotations.json"};
-    StoredFile records_{"_models.json"};
+    StoredFile records_{"_models.json"};  // after the constructor, only `records_thread_` uses it
+    std::mutex mutex_;
+    std::optional<std::string> waiting_records_;  // under `mutex_`
     boost::asio::thread_pool thread_{1};
+    boost::asio::thread_pool records_thread_{1};
 };
 
 }  // namespace dynaplan::app
