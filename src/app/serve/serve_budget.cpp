@@ -110,10 +110,9 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
 }
 
 Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
-    first_ = loaded.first();
     std::vector<Seat> seats;
     for (const LoadedConfig& one : loaded.list) seats.push_back(seat_for(one, minimum_gpus(one)));
-    auto arbiter = budget::Arbiter::create(with_seats(with_budgets({}, *first_.share), seats));
+    auto arbiter = budget::Arbiter::create(with_seats(with_budgets({}, *loaded.first().share), seats));
     if (!arbiter) return tl::unexpected{arbiter.error()};
     runtime::SharedBudget::Parts parts{
         clock_, [this](std::function<void()> task) { boost::asio::post(io_, std::move(task)); },
@@ -123,7 +122,7 @@ Result<void> ServeBudget::open(const LoadedDeployments& loaded) {
     shared_.emplace(std::move(*arbiter), connect(seats), std::move(parts));
     announcer_.emplace(io_, announce_interval, [this] { announce_problems(); });
     arm();
-    return open_journal();
+    return open_journal(loaded.first());
 }
 
 void ServeBudget::reconfigure(const std::vector<Seat>& list, const DeploymentShare& share) {
@@ -148,8 +147,6 @@ void ServeBudget::seat(const std::vector<Seat>& list, budget::ArbiterConfig conf
         if (const auto changed = shared_->change(config.most, config.least); !changed)
             spdlog::error("{}; keeping previous budget", changed.error().message);
     } else if (regroups) {
-        finish();
-        folder_.reset();
         // A rollback, or a change over HTTP, can bring back minimums that no longer fit. The arbiter then
         // learns them from the planners, and grants only what is free.
         if (const auto taken = shared_->regroup(config); !taken) {
@@ -158,7 +155,7 @@ void ServeBudget::seat(const std::vector<Seat>& list, budget::ArbiterConfig conf
             config.least = std::min(config.least, config.most);
             (void)shared_->regroup(config);
         }
-        if (const auto opened = open_journal(); !opened) spdlog::error("{}", opened.error().message);
+        if (folder_) folder_->part();
     }
     shared_->set_members(connect(list));
     if (regroups) shared_->review();
@@ -173,8 +170,7 @@ std::optional<std::size_t> ServeBudget::seat_of(std::string_view name) const {
     return static_cast<std::size_t>(found - names.begin());
 }
 
-Result<void> ServeBudget::open_journal() {
-    const LoadedConfig& first = first_;
+Result<void> ServeBudget::open_journal(const LoadedConfig& first) {
     if (!first.share->journal_dir) return {};
     constexpr unsigned mb = 20;
     observe::JournalFolderOptions options;

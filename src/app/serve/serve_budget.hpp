@@ -58,13 +58,12 @@ public:
 private:
     std::vector<runtime::SharedBudget::Member> connect(const std::vector<Seat>&);
     void seat(const std::vector<Seat>&, budget::ArbiterConfig);
-    Result<void> open_journal();
+    Result<void> open_journal(const LoadedConfig& first);
     void announce_problems();
     void arm();
 
     boost::asio::io_context& io_;
     std::vector<std::unique_ptr<ServedDeployment>>& deployments_;
-    LoadedConfig first_;  // says where the journal is
     ServeClock clock_;
     std::optional<runtime::SharedBudget> shared_;
     port::NullJournal no_journal_;

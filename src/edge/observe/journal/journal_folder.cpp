@@ -125,6 +125,11 @@ void JournalFolder::begin_segment() {
     worker_->set_dropping(false);
 }
 
+void JournalFolder::part() {
+    ++number_;
+    begin_segment();
+}
+
 void JournalFolder::set_limits(std::uint64_t segment_bytes, std::uint64_t kept_bytes) {
     options_.segment_bytes = segment_bytes;
     worker_->set_kept_bytes(kept_bytes);

@@ -86,9 +86,9 @@ public:
     [[nodiscard]] std::uint64_t dropped() const override { return dropped_; }
     // The number of the segment that is being written.
     [[nodiscard]] std::uint64_t segment() const { return number_; }
-    // A new segment at the next pause between two tasks: what comes now does not follow from what came
-    // before.
-    void part() { ask_(); }
+    // Call this between two events, if the state does not follow from the records so far. It begins a new
+    // segment after a gap in the numbers, as a restart does, but does not wait for the disk.
+    void part();
     // Replaces the options of these names.
     void set_limits(std::uint64_t segment_bytes, std::uint64_t kept_bytes);
 

@@ -40,10 +40,10 @@ TEST_CASE("journal folder: each segment is read on its own, with and without com
         const Effect effect{at_seconds(10.0), WakeAt{at_seconds(11.0)}};
         journal->append_effect(effect);
         journal->part();
-        REQUIRE(b.loop.run_one());
         journal->append_effect(effect);
         CHECK(journal->flush_and_close(long_enough));
         const std::string second = files_in(b.folder).at(1).path;
+        CHECK(read_segment(second).header.segment == 2);
         CHECK(read_segment(second).effects == 1);
         CHECK(read_segment(second).header.compressed == compress);
         CHECK((support::bytes_of(second).find("wake_at") == std::string::npos) == compress);
