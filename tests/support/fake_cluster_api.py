@@ -48,7 +48,7 @@ class Fault:
     def __init__(self, status: int | None, delay_s: float, hang: bool, **scope: str | tuple[str, ...] | None):
         self.status, self.delay_s, self.hang = status, delay_s, hang
         self.scope = {field: (wanted,) if isinstance(wanted, str) else wanted for field, wanted in scope.items() if wanted is not None}
-        self.ended, self.hits = threading.Event(), 0
+        self.ended, self.hits, self.message = threading.Event(), 0, "injected failure"
 
     def end(self) -> None:
         self.ended.set()
@@ -69,7 +69,7 @@ class Fault:
             raise ApiError(403, "Forbidden", f'{request.resource} is forbidden: User "{request.user}" cannot {request.verb} resource '
                                              f'"{request.resource}" in API group "{request.api_version.rpartition("/")[0]}" {where}')
         if self.status:
-            raise ApiError(self.status, http.HTTPStatus(self.status).phrase.replace(" ", ""), "injected failure")
+            raise ApiError(self.status, http.HTTPStatus(self.status).phrase.replace(" ", ""), self.message)
 
 
 def request_of(user: str, exchange: Exchange) -> Request:

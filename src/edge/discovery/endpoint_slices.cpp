@@ -38,7 +38,7 @@ net::KubeWatch::Callbacks EndpointSlices::callbacks() {
         slices_.erase(name);
         publish();
     };
-    callbacks.on_stale = [this](const std::string& why) { fail(why); };
+    callbacks.on_stale = [this](const net::KubeFailure& why) { fail(why.message); };
     return callbacks;
 }
 

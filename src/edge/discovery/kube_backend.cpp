@@ -114,8 +114,8 @@ void KubeBackend::watch(boost::asio::io_context& io, net::KubeClient& client, Wa
             entry.trouble.clear();
             tell_state();
         };
-    callbacks.on_stale = [this, &entry](const std::string& why) {
-        entry.trouble = why;
+    callbacks.on_stale = [this, &entry](const net::KubeFailure& why) {
+        entry.trouble = why.message;
         tell_state();
     };
     entry.watch = std::make_unique<net::KubeWatch>(io, client, std::move(options), options_.random,

@@ -39,11 +39,11 @@ net::KubeWatch::Callbacks ClaimWatch::callbacks() {
         for (const net::KubeObject& claim : listing) put(claim);
     };
     callbacks.on_delete = [this](const std::string& name) { claims_.erase(name); };
-    callbacks.on_stale = [this](const std::string& why) {
+    callbacks.on_stale = [this](const net::KubeFailure& why) {
         problem_ =
             "ResourceClaims cannot be read, so their GPUs are not counted; allow list and watch on "
             "resourceclaims.resource.k8s.io, or set the GPUs of a replica in the configuration (" +
-            why + ')';
+            why.message + ')';
     };
     return callbacks;
 }

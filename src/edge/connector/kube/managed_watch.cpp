@@ -87,16 +87,16 @@ net::KubeWatch::Callbacks ManagedWatch::callbacks_for(Collection& collection) {
     };
     callbacks.on_put = [this, &collection](const net::KubeObject& object) { put(collection, object); };
     callbacks.on_delete = [this, &collection](const std::string& name) { erase(collection, name); };
-    callbacks.on_stale = [this, &collection](const std::string& why) { take_failure(collection, why); };
+    callbacks.on_stale = [this, &collection](const net::KubeFailure& why) { take_failure(collection, why); };
     return callbacks;
 }
 
 // The server checks rights first, so it also forbids a kind that is not installed. API discovery tells.
-void ManagedWatch::take_failure(Collection& collection, const std::string& why) {
-    const auto has_status = [&why](const char* status) { return why.find(status) != std::string::npos; };
-    const bool is_forbidden = has_status(": 403");
-    const bool leaves_out =
-        collection.kind.is_optional && collection.keys.empty() && (is_forbidden || has_status(": 404"));
+void ManagedWatch::take_failure(Collection& collection, const net::KubeFailure& failure) {
+    const std::string& why = failure.message;
+    const bool is_forbidden = failure.status == net::http_status::forbidden;
+    const bool leaves_out = collection.kind.is_optional && collection.keys.empty() &&
+                            (is_forbidden || failure.status == net::http_status::not_found);
     if (!leaves_out || !is_forbidden || !collection.is_left_out) collection.failure = leaves_out ? "" : why;
     collection.is_left_out = leaves_out;
     if (!leaves_out) return;

@@ -81,7 +81,7 @@ private:
         std::unique_ptr<net::KubeWatch> watch{};
     };
     [[nodiscard]] net::KubeWatch::Callbacks callbacks_for(Collection&);
-    void take_failure(Collection&, const std::string& why);
+    void take_failure(Collection&, const net::KubeFailure&);
     void put(Collection&, const net::KubeObject&);
     void erase(Collection&, const std::string& name);
 

@@ -5,6 +5,8 @@
 
 #include "connector/kube/clocks.hpp"
 
+#include "net/http/http_status.hpp"
+
 namespace dynaplan::connector {
 
 namespace {
@@ -38,7 +40,7 @@ void ModelWatch::follow_workloads(const std::vector<wire::WorkloadAddress>& addr
         const auto changed = [this](const auto&) { callbacks_.on_workload(); };
         watch = std::make_unique<net::KubeWatch>(
             io_, client_, std::move(options), options_.random,
-            net::KubeWatch::Callbacks{changed, changed, changed, [](const std::string&) {}});
+            net::KubeWatch::Callbacks{changed, changed, changed, [](const net::KubeFailure&) {}});
         watch->start();
     }
 }
@@ -92,7 +94,7 @@ net::KubeWatch::Callbacks ModelWatch::pod_callbacks(Selection& selection) {
         selection.pods.erase(name);
         callbacks_.on_pods();
     };
-    callbacks.on_stale = [this, &selection](const std::string& why) { take_failure(selection, why); };
+    callbacks.on_stale = [this, &selection](const net::KubeFailure& why) { take_failure(selection, why); };
     callbacks.on_polling = [this](const std::string& why) {
         warn_once("polling",
                   "pods cannot be watched, so they are listed at every poll; update the Role to allow watch "
@@ -102,17 +104,18 @@ net::KubeWatch::Callbacks ModelWatch::pod_callbacks(Selection& selection) {
     return callbacks;
 }
 
-void ModelWatch::take_failure(Selection& selection, const std::string& why) {
+void ModelWatch::take_failure(Selection& selection, const net::KubeFailure& failure) {
+    const std::string& why = failure.message;
     selection.answered = true;
     selection.failure = why;
     if (!selection.stale_since) selection.stale_since = uptime();
-    if (why.find(": 403: ") != std::string::npos) {
+    if (failure.status == net::http_status::forbidden) {
         selection.listed = false;
         warn_once("list",
                   "unschedulable pods cannot be seen, nor pods that crash or are being evicted, so they "
                   "count until their deadline: " +
                       why);
-    } else if (why.find("watch failed") != std::string::npos || why.find(": 410: ") != std::string::npos) {
+    } else if (failure.status == net::http_status::gone) {
         warn_once("expired",
                   "the watch of pods has expired, so they are listed again; if that is frequent, check the "
                   "API server and the proxies in front of it (" +

@@ -67,7 +67,7 @@ private:
         [[nodiscard]] bool known() const;
     };
     [[nodiscard]] net::KubeWatch::Callbacks pod_callbacks(Selection&);
-    void take_failure(Selection&, const std::string& why);
+    void take_failure(Selection&, const net::KubeFailure&);
     void warn_once(const std::string& kind, const std::string& text);
 
     boost::asio::io_context& io_;

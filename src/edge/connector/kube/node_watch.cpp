@@ -6,6 +6,8 @@
 
 #include "connector/kube/clocks.hpp"
 
+#include "net/http/http_status.hpp"
+
 namespace dynaplan::connector {
 
 namespace {
@@ -51,11 +53,11 @@ net::KubeWatch::Callbacks NodeWatch::callbacks() {
             notices_.erase(oldest);
         deleted_.pop_front();
     };
-    callbacks.on_stale = [this](const std::string& why) {
+    callbacks.on_stale = [this](const net::KubeFailure& why) {
         if (std::exchange(warned_, true)) return;
-        const bool forbidden = why.find(": 403: ") != std::string::npos;
+        const bool forbidden = why.status == net::http_status::forbidden;
         warn_("kubernetes.watch_nodes: nodes cannot be read, so only pods give notice of their removal: " +
-              why + (forbidden ? "; a ClusterRole must allow list and watch on nodes" : ""));
+              why.message + (forbidden ? "; a ClusterRole must allow list and watch on nodes" : ""));
     };
     return callbacks;
 }

@@ -12,6 +12,7 @@ inline constexpr unsigned forbidden = 403;
 inline constexpr unsigned not_found = 404;
 inline constexpr unsigned method_not_allowed = 405;
 inline constexpr unsigned conflict = 409;
+inline constexpr unsigned gone = 410;
 inline constexpr unsigned content_too_large = 413;
 inline constexpr unsigned unprocessable = 422;
 inline constexpr unsigned too_many_requests = 429;

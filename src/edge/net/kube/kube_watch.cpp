@@ -67,7 +67,7 @@ private:
         // The API server then answers from its cache. Otherwise, each selector reads all objects from etcd.
         if (page.empty() && options_.needs_version) query += "&resourceVersion=0";
         client_.call(call("list", query), guarded<KubeResult<std::string>>([](Impl& self, auto answer) {
-                         if (!answer) return self.broken(answer.error().message);
+                         if (!answer) return self.broken(answer.error());
                          self.take_page(*answer);
                      }));
     }
@@ -77,7 +77,7 @@ private:
         const auto items = list_object.is_object() ? list_object.find("items") : list_object.end();
         if (!list_object.is_object() || items == list_object.end() ||
             !(items->is_array() || items->is_null()))
-            return broken(client_.server() + options_.path + ": invalid list response");
+            return broken(failure_of(0, "invalid list response"));
         for (const json& item : *items) {
             if (auto object = object_of(item)) listed_.push_back(std::move(*object));
         }
@@ -123,7 +123,7 @@ private:
             } else if (end.error().status == http_status::forbidden) {
                 self.poll(end.error().message);
             } else {
-                self.broken(end.error().message);
+                self.broken(end.error());
             }
         });
         watch_ = client_.stream(call("watch", "watch=1&allowWatchBookmarks=true&timeoutSeconds=" + seconds +
@@ -137,14 +137,16 @@ private:
         const json event = json::parse(line, nullptr, false);
         const auto object = event.is_object() ? event.find("object") : event.end();
         if (!event.is_object() || object == event.end() || !object->is_object() || !event.contains("type"))
-            return broken(client_.server() + options_.path + ": invalid watch event");
+            return broken(failure_of(0, "invalid watch event"));
         const json& type = event.at("type");
         // The server no longer knows the place from which to go on, or cannot go on for another reason.
         if (type == "ERROR") {
             const auto words = object->find("message");
-            return broken(client_.server() + options_.path + ": watch failed: " +
-                          (words != object->end() && words->is_string() ? words->get<std::string>()
-                                                                        : "no reason given"));
+            const auto code = object->find("code");
+            const std::string why =
+                words != object->end() && words->is_string() ? words->get<std::string>() : "no reason given";
+            const bool has_code = code != object->end() && code->is_number_unsigned();
+            return broken(failure_of(has_code ? code->get<unsigned>() : 0, "watch failed: " + why));
         }
         const std::string version = text_of(*object, "metadata", "resourceVersion");
         if (!version.empty()) version_ = version;
@@ -159,7 +161,11 @@ private:
         }
     }
 
-    void broken(const std::string& why) {
+    [[nodiscard]] KubeFailure failure_of(unsigned status, const std::string& what) const {
+        return {status, client_.server() + options_.path + ": " + what};
+    }
+
+    void broken(const KubeFailure& why) {
         const auto since = std::exchange(watching_since_, std::nullopt);
         retry_with_backoff();
         if (!since || std::chrono::steady_clock::now() - *since < options_.routine_after)

@@ -50,7 +50,8 @@ public:
         std::function<void(const std::vector<KubeObject>&)> on_listing;
         std::function<void(const KubeObject&)> on_put;
         std::function<void(const std::string& name)> on_delete;
-        std::function<void(const std::string& why)> on_stale;
+        // An error event of a watch has the status that it states.
+        std::function<void(const KubeFailure&)> on_stale;
         std::function<void(const std::string& why)>
             on_polling{};  // after each listing that cannot be watched
     };
