@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "net/http/http_transfer.hpp"
+#include "net/http/idle_connections.hpp"
 #include "net/http/line_splitter.hpp"
 
 namespace dynaplan::net {
@@ -58,11 +59,11 @@ public:
 
     void shut_down() {
         for (const auto& [id, call] : std::exchange(calls_, {})) call->transfer.reset();
-        idle_.clear();
+        own_idle_.clear();
         lookups_.clear();
     }
 
-    [[nodiscard]] std::size_t connections() const { return idle_.size() + running(false) + running(true); }
+    [[nodiscard]] std::size_t connections() { return idle().size() + running(false) + running(true); }
 
     std::string authorization;
 
@@ -80,6 +81,10 @@ private:
         std::unique_ptr<Transfer> transfer{};  // null while it waits
         bool open = false;                     // the stream's on_open has been called
     };
+
+    [[nodiscard]] IdleConnections& idle() {
+        return options_.shares_connections ? IdleConnections::shared_by(to_) : own_idle_;
+    }
 
     [[nodiscard]] std::size_t running(bool streams) const {
         return static_cast<std::size_t>(std::ranges::count_if(calls_, [&](const auto& entry) {
@@ -132,20 +137,15 @@ private:
         std::size_t busy = running(false);
         for (const auto& [id, call] : calls_) {
             if (call->transfer || !call->refusal.empty()) continue;
-            if (!lookups_.empty() && (call->stream || idle_.empty())) continue;
+            if (!lookups_.empty() && (call->stream || idle().size() == 0)) continue;
             if (call->stream || busy++ < options_.connections_max) start(*call);
         }
     }
 
     void start(Call& call) {
-        std::shared_ptr<Transfer::Connection> connection;
         // A watch takes over the connection of its listing. Only a GET can be sent again if that is stale.
         const bool may_reuse = !call.stream || call.request.method == "GET";
-        while (may_reuse && !connection && !idle_.empty()) {
-            if (idle_.back()->is_reusable()) connection = idle_.back();
-            idle_.pop_back();
-        }
-        if (!connection) connection = std::make_shared<Transfer::Connection>();
+        auto connection = may_reuse ? idle().take() : std::make_shared<Transfer::Connection>();
         call.transfer = std::make_unique<Transfer>(
             to_, call.request, call.stream.has_value(), std::move(connection),
             [this, advance = handler(call, &Pool::advance)] { asio::post(loop_, advance); });
@@ -175,8 +175,7 @@ private:
         Transfer& transfer = *call.transfer;
         if (!transfer.result) return;
         if (!*transfer.result) return fail(call, transfer.result->error().message);
-        if (!call.stream && transfer.connection->socket != CURL_SOCKET_BAD)
-            idle_.push_back(transfer.connection);
+        if (!call.stream && transfer.connection->socket != CURL_SOCKET_BAD) idle().put(transfer.connection);
         finish(call, std::move(transfer.answer));
     }
 
@@ -199,6 +198,8 @@ private:
     }
 
     void fail(Call& call, const std::string& what) {
+        // The idle connections may be dead too, and so many can be shared that each retry would get another.
+        if (options_.shares_connections && call.transfer && call.transfer->connected) idle().clear();
         finish(call,
                failure(call.request.method + " " + to_.base.text() + call.request.target + ": " + what));
     }
@@ -213,7 +214,7 @@ private:
     const HttpClientOptions& options_ = to_.options;
     CallId next_id_ = 1;
     std::map<CallId, std::shared_ptr<Call>> calls_;
-    std::vector<std::shared_ptr<Transfer::Connection>> idle_;
+    IdleConnections own_idle_;
     std::vector<std::unique_ptr<Transfer>> lookups_;  // of calls that are over
 };
 

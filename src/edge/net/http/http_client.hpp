@@ -42,6 +42,8 @@ struct HttpClientOptions {
     std::size_t queue_max = 1024;
     std::shared_ptr<TlsContext> tls_context{};  // made from `tls`, so that many clients load the CAs once
     std::optional<std::string> proxy{};  // a URL, or empty for none; by default, the rule of net/http/proxy
+    // Idle connections serve all such clients of the thread, and outlive this one. That saves TLS handshakes.
+    bool shares_connections = false;
 };
 
 // Whether an error message of the client means that it got no connection, and why.

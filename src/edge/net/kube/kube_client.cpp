@@ -189,6 +189,7 @@ Result<KubeClient> KubeClient::create(boost::asio::io_context& loop, KubeAccess 
     http.request_timeout = options.request_timeout;
     http.connect_timeout = std::min(http.connect_timeout, options.request_timeout);
     http.response_max = answer_bytes_max;
+    http.shares_connections = true;  // each model has several clients
     auto client = HttpClient::create(loop, http);
     if (!client) return tl::unexpected{client.error()};
     auto session =

@@ -65,6 +65,34 @@ TEST_CASE("Kubernetes client: what may pass is tried again, within bounds; what 
     CHECK(host.requests.front().body == R"({"spec":{"replicas":3}})");
 }
 
+TEST_CASE("Kubernetes client: clients share idle connections, until one gets no answer") {
+    asio::io_context loop;
+    KubeHost host{loop, [](const KubeHost::Request& request) {
+                      return KubeHost::Answer{.silent = request.target == "/silent"};
+                  }};
+    const auto ask = [&](const std::string& token) {
+        KubeClient client = client_of(loop, {.server = host.url(), .token = token});
+        CHECK(answer_to(loop, client, scale));
+        CHECK(host.requests.back().head.find("Bearer " + token) != std::string::npos);
+        return host.requests.back().peer;
+    };
+    const auto first = ask("first");
+    CHECK(ask("second") == first);
+
+    KubeClientOptions impatient = quick();
+    impatient.request_timeout = 100ms;
+    impatient.backoff.attempts_max = 1;
+    KubeClient client = KubeClient::create(loop, {.server = host.url()}, impatient).value();
+    wire::KubeCall silent;
+    silent.path = "/silent";
+    bool has_failed = false;
+    client.call(silent, [&](const KubeResult<std::string>& answer) { has_failed = !answer; });
+    const auto third = ask("third");  // the first connection is busy
+    CHECK(third != first);
+    REQUIRE(run_until(loop, [&] { return has_failed; }));
+    CHECK(ask("fourth") != third);
+}
+
 TEST_CASE("Kubernetes client: a webhook that is down is not tried again") {
     asio::io_context loop;
     KubeHost host{
@@ -159,7 +187,7 @@ struct WatchRig {
         };
         callbacks.on_put = [this](const KubeObject& object) { ++names[object.name]; };
         callbacks.on_delete = [this](const std::string& name) { names.erase(name); };
-        callbacks.on_stale = [this](const std::string& why) { stale.push_back(why); };
+        callbacks.on_stale = [this](const KubeFailure& why) { stale.push_back(why); };
         watch = std::make_unique<KubeWatch>(
             loop, client, options, [] { return 0.0; }, std::move(callbacks));
         watch->start();
@@ -171,7 +199,7 @@ struct WatchRig {
     KubeClient client;
     int listings = 0;
     std::map<std::string, int> names;
-    std::vector<std::string> stale;
+    std::vector<KubeFailure> stale;
     std::unique_ptr<KubeWatch> watch;
 };
 
@@ -214,7 +242,8 @@ TEST_CASE("Kubernetes watch: a place that the server has forgotten is listed ane
     }};
     REQUIRE(rig.comes([&] { return rig.names.contains("new"); }));
     CHECK_FALSE(rig.names.contains("old"));
-    CHECK(rig.stale.front().find("too old") != std::string::npos);
+    CHECK(rig.stale.front().status == 410U);
+    CHECK(rig.stale.front().message.find("too old") != std::string::npos);
 }
 
 TEST_CASE("Kubernetes watch: a routine break is told only if the next listing fails") {
@@ -258,7 +287,8 @@ TEST_CASE("Kubernetes watch: what was known stays while the server cannot tell")
     REQUIRE(rig.comes([&] { return rig.stale.size() > 2; }));
     CHECK(rig.watch->stale());
     CHECK(rig.names.contains("a"));
-    CHECK(rig.stale.back().find("'list' on the resource 'things'") != std::string::npos);
+    CHECK(rig.stale.back().status == 403U);
+    CHECK(rig.stale.back().message.find("'list' on the resource 'things'") != std::string::npos);
     works = true;
     REQUIRE(rig.comes([&] { return !rig.watch->stale(); }));
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -21,6 +22,7 @@ public:
         std::string target;
         std::string body;
         std::string head;
+        std::size_t peer = 0;  // numbers the connections
         [[nodiscard]] std::string line() const { return method + ' ' + target; }
     };
     struct Answer {
@@ -62,6 +64,7 @@ private:
             const std::size_t space = request.head.find(' ');
             request.method = request.head.substr(0, space);
             request.target = request.head.substr(space + 1, request.head.find(' ', space + 1) - space - 1);
+            request.peer = peers_.try_emplace(peer.weak_from_this(), peers_.size()).first->second;
             requests.push_back(request);
             const Answer answer = answer_(request);
             if (answer.silent) continue;
@@ -75,6 +78,7 @@ private:
     }
 
     std::function<Answer(const Request&)> answer_;
+    std::map<std::weak_ptr<RawPeer>, std::size_t, std::owner_less<>> peers_;
     RawServer server_;
 };
 
