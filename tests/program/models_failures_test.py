@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """A failure of the API in one namespace, or of one kind, affects nothing else. Usage: models_failures_test.py DYNAPLAN"""
 
+import os
+
 from models_case import ModelsCase, entry_of, name_of, run_cases
 
 # A request that hangs does not end by itself, so whatever waits for it waits until the test fails.
@@ -80,6 +82,22 @@ class OneNamespace(ModelsCase):
     def test_its_leases_fail(self) -> None:
         self.check_later(500, resource="leases")
 
+    def test_retries_that_hang_do_not_delay_those_of_another_team(self) -> None:
+        planner = self.serve(PATIENT)
+        fault = self.cluster.fail(400, resource="leases")
+        chat, *failing = self.cluster.add_model("a", "chat"), *(self.cluster.add_model("b", f"m{n}") for n in range(FAILING_MODELS))
+        for workload in (chat, *failing):
+            planner.wait_state(name_of(workload), "failed")
+        hanging = self.cluster.fail(hang=True, namespace="b", resource="deployments", verb="get")
+        planner.until(lambda: hanging.hits, "a retry hangs")
+        for _ in range(2):  # The wait doubles, so all retries of the other team become due meanwhile.
+            hits = len(self.cluster.requests)
+            planner.until(lambda hits=hits: any((request.namespace, request.verb, request.resource) == ("a", "get", "leases")
+                                                for request in self.cluster.requests[hits:]), "chat is retried")
+        fault.end()
+        planner.wait_state("a_chat", "scaling")
+        self.check_recovery(planner, failing)
+
     def test_a_model_that_cannot_be_listed_after_a_restart_is_not_taken_for_removed(self) -> None:
         chat, code = self.cluster.add_model("a", "chat"), self.cluster.add_model("b", "code")
         planner = self.serve_scaling(chat, code)
@@ -118,12 +136,33 @@ class OneNamespace(ModelsCase):
         self.assertEqual(written(), before)
 
 
+class Disk(ModelsCase):
+    def test_models_are_added_while_the_write_of_the_records_hangs(self) -> None:
+        planner = self.serve_scaling(self.cluster.add_model("a", "chat"))
+        records = planner.folder / "journal/_models.json"
+        planner.until(lambda: records.exists() and "a_chat" in records.read_text(), "it is stored")
+        os.mkfifo(planner.folder / "pipe")  # Nobody reads it, so a write hangs.
+        (planner.folder / "pipe").replace(records)
+        for name in ("code", "summ"):
+            planner.wait_answer(self.cluster.add_model("a", name), "Accepted")
+
+
 class Kinds(ModelsCase):
     def test_a_forbidden_kind_that_is_not_installed_needs_no_warning(self) -> None:
         self.cluster.fail(403, resource=("leaderworkersets", "scaledobjects"))
         planner = self.serve_scaling(self.cluster.add_model("a", "chat"))
         planner.until(lambda: planner.status()["models_listed"], "the workloads are listed")
         self.assertNotRegex(planner.command("status").stdout, "(?i)leaderworkerset|scaledobject")
+
+    def test_only_the_status_tells_that_a_kind_is_forbidden(self) -> None:
+        self.cluster.install("ScaledObject")
+        self.cluster.fail(500, resource="scaledobjects").message = "the upstream server answered: 403: Forbidden"
+        chat = self.cluster.add_model("a", "chat")
+        planner = self.serve()
+        planner.until(lambda: "upstream server" in planner.command("status").stdout, "the failure is named")
+        self.assertFalse(planner.status()["models_listed"])
+        self.cluster.end_faults()
+        planner.wait_answer(chat, "Accepted")
 
     def test_forbidden_leader_worker_sets_leave_the_other_kinds_working(self) -> None:
         self.cluster.install("LeaderWorkerSet")

@@ -55,8 +55,7 @@ public:
     void quiet();
 
 private:
-    // No namespace has these names.
-    static constexpr const char* retry_lane = "(retries)";
+    // No namespace has this name.
     static constexpr const char* disk_lane = "(disk)";
 
     struct Prepared {

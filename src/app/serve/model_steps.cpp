@@ -66,12 +66,14 @@ void ModelReconciler::fail(ModelRecord& record, ModelCandidate& candidate, Model
 
 void ModelReconciler::check(const ModelRecord& record, ModelCandidate& candidate) {
     const VersionPtr version = candidate.checking = candidate.version;
-    // However many models fail, they share the threads of one lane. An edit is a first attempt again.
-    const bool is_retry = candidate.failure && candidate.failure->count > 0;
-    workers_.run(is_retry ? retry_lane : record.name_space, [this, name = record.name, version] {
+    WorkerLanes::Job job = [this, name = record.name, version] {
         const auto result = std::make_shared<const CheckResult>(check_model(version->loaded, environment_));
         return [this, name, version, result] { take_check(name, version, result); };
-    });
+    };
+    // An edit is a first attempt again.
+    if (candidate.failure && candidate.failure->count > 0)
+        return workers_.retry(record.name_space, std::move(job));
+    workers_.run(record.name_space, std::move(job));
 }
 
 void ModelReconciler::take_check(const std::string& name, const VersionPtr& version,
