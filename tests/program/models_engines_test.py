@@ -67,7 +67,7 @@ class Engines(ModelsCase):
         planner = self.serve()
         self.assertRegex(wait_warning(planner, chat, "found no engine's metrics"),
                          rf":{port}/metrics \(no series of an engine\), .*:{port}/v1/metrics \(HTTP status 404\); .*dynaplan/path")
-        planner.wait_answer(chat, "NoEngine")
+        planner.wait_answer(chat, "NoEngine", rf":{port}/metrics \(no series.*:{port}/v1/metrics \(HTTP status 404.*dynaplan/path")
         planner.until(lambda: "waiting for the metrics of an engine" in row_of(planner, chat)["activity"], "it does not ask for targets")
         chat.serving.pages[port, "/v1/metrics"] = ENGINE
         planner.wait_answer(chat, "Accepted")
@@ -85,7 +85,7 @@ class Engines(ModelsCase):
         big.serving.worker_pages[silent] = 500
         planner = self.serve()
         self.assertIn(f":{silent[0]}/metrics: HTTP status 500", wait_warning(planner, big, "only 15 of its 16 servers answer"))
-        planner.wait_answer(big, "NoEngine")
+        planner.wait_answer(big, "NoEngine", "only 15 of its 16 servers answer")
         self.assertEqual((ranks_of(planner, big), big.replicas), (0, 1))
 
     def test_a_pod_that_starts_causes_no_warning_and_one_that_crashes_is_named(self) -> None:

@@ -15,6 +15,8 @@ constexpr Seconds longest_retry_wait{60.0};
 constexpr double retry_spread = 0.25;
 // Enough to list the pods and scrape them a few times.
 constexpr Seconds engine_search_time{8.0};
+// Each new message is an Event, so a cause that flaps must not change it more often.
+constexpr Seconds engine_problem_time{60.0};
 // A restart of the planner that takes less is no stop of scaling.
 constexpr Seconds usual_start_time{60.0};
 
@@ -191,8 +193,10 @@ void note_checked(ModelCandidate& candidate, std::shared_ptr<const CheckResult> 
 }
 
 void note_running(ModelRecord& record, const VersionPtr& version, TimePoint now) {
-    if (!record.running || record.running->awaits_engine() != version->awaits_engine())
+    if (!record.running || record.running->awaits_engine() != version->awaits_engine()) {
         record.running_since = now;
+        record.engine_problem.clear();
+    }
     record.running = record.last_run = version;
     record.changed_over_http.reset();
     record.has_run = true;
@@ -209,6 +213,15 @@ bool note_in_force(ModelRecord& record, const PlannerConfig& planner) {
     std::optional<ModelState> changed = state_under(planner);
     if (changed == state_under(record.running->loaded.config.planner)) changed.reset();
     return std::exchange(record.changed_over_http, changed) != changed;
+}
+
+bool note_engine_problems(ModelRecord& record, const std::vector<std::string>& problems, TimePoint now) {
+    const bool is_recent = record.state == ModelState::no_engine && !record.engine_problem.empty() &&
+                           now < record.engine_problem_at + engine_problem_time;
+    if (is_recent || std::ranges::count(problems, record.engine_problem) > 0) return false;
+    record.engine_problem_at = now;
+    const std::string first = problems.empty() ? "" : problems.front();
+    return std::exchange(record.engine_problem, first) != first;
 }
 
 void note_failure(ModelCandidate& candidate, ModelFailure failure, TimePoint now, double jitter) {

@@ -117,6 +117,8 @@ struct ModelRecord {
     VersionPtr last_run{};
     VersionPtr last_stored{};  // the one whose annotations are stored as accepted
     TimePoint running_since{};
+    std::string engine_problem{};  // why a pod has not answered as an engine, with the URLs that were tried
+    TimePoint engine_problem_at{};
     std::optional<ModelState> changed_over_http{};  // if that has set `advisory` or `measure_only` otherwise
     VersionPtr in_transit{};                        // while it starts or stops, and holds its places
     WorkloadGpus gpus{};
@@ -151,6 +153,8 @@ void note_checked(ModelCandidate&, std::shared_ptr<const CheckResult>);
 void note_running(ModelRecord&, const VersionPtr&, TimePoint now);
 // Takes the settings that the running planner really has. Returns whether they change the state.
 bool note_in_force(ModelRecord&, const PlannerConfig&);
+// Takes the present problems of the search for an engine. Returns whether another one is shown now.
+bool note_engine_problems(ModelRecord&, const std::vector<std::string>&, TimePoint now);
 // `jitter` is from 0 to 1, and spreads the retries of models that failed together.
 void note_failure(ModelCandidate&, ModelFailure, TimePoint now, double jitter);
 // Sets what is shown, after any change.

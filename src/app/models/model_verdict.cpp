@@ -44,11 +44,16 @@ std::string surprises_of(const wire::ManagedWorkload& workload) {
     return text;
 }
 
-ModelVerdict verdict_on_settings(const ModelVersion& version) {
+ModelVerdict verdict_on_settings(const ModelVersion& version, const std::string& engine_problem) {
     const PlannerConfig& planner = version.loaded.config.planner;
     const std::string model = "the model " + name_of(version.loaded);
     const std::string why = version.restriction.empty() ? "." : ". " + version.restriction;
-    if (version.awaits_engine()) return {"NoEngine", "Dynaplan does not scale " + model + why, true};
+    if (version.awaits_engine()) {
+        const std::string tried =
+            ", because no pod has answered as an inference engine: " + engine_problem + '.';
+        return {"NoEngine", "Dynaplan does not scale " + model + (engine_problem.empty() ? why : tried),
+                true};
+    }
     if (planner.measure_only) return {"Measuring", "Dynaplan only measures " + model + why};
     std::string rest = model + " with " + settings_text(version) + why;
     for (const std::string& warning : version.loaded.warnings) {
@@ -59,8 +64,8 @@ ModelVerdict verdict_on_settings(const ModelVersion& version) {
     return {"Accepted", "Dynaplan scales " + rest};
 }
 
-ModelVerdict verdict_on_running(const ModelVersion& version) {
-    ModelVerdict verdict = verdict_on_settings(version);
+ModelVerdict verdict_on_running(const ModelVersion& version, const std::string& engine_problem) {
+    ModelVerdict verdict = verdict_on_settings(version, engine_problem);
     for (const wire::ManagedWorkload& workload : labelled_workloads(version)) {
         const std::string surprises = surprises_of(workload);
         verdict.message += surprises;
@@ -80,14 +85,14 @@ ModelVerdict plain_verdict_on(const ModelRecord& record) {
                 !record.removal->is_intended};
     }
     const std::string& problem = problem_of(record);
-    if (problem.empty() && record.running) return verdict_on_running(*record.running);
+    if (problem.empty() && record.running) return verdict_on_running(*record.running, record.engine_problem);
     if (problem.empty() && record.newest.version) return {"", "Dynaplan is starting " + model + '.'};
     if (problem.empty()) return {"", "Dynaplan has not read the workloads of " + model + " yet."};
     if (record.state == ModelState::failed)
         return {"Refused", "Dynaplan cannot start " + model + ", and will retry: " + problem, true};
     std::string outcome = "Dynaplan does not scale " + model + '.';
     if (const VersionPtr& stays = planned_version(record))
-        outcome = "The previous settings stay. " + verdict_on_running(*stays).message;
+        outcome = "The previous settings stay. " + verdict_on_running(*stays, record.engine_problem).message;
     return {"Refused", problem + (problem.ends_with('?') ? " " : ". ") + outcome, true};
 }
 

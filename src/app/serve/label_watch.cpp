@@ -28,6 +28,14 @@ std::chrono::seconds wait_after(int attempts) {
     return std::chrono::seconds{1 << std::min(attempts, most_doublings)};
 }
 
+// An Event's message has at most 1 KiB. The end stays, because it often has the remedy.
+std::string shortened_for_event(const std::string& message) {
+    constexpr std::size_t head = 600;
+    constexpr std::size_t tail = 300;
+    if (message.size() <= head + tail) return message;
+    return message.substr(0, head) + " ... " + message.substr(message.size() - tail);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<LabelWatch>> LabelWatch::open(boost::asio::io_context& io, const AppConfig& defaults,
@@ -135,12 +143,11 @@ void LabelWatch::tell(const std::string& key, const connector::ManagedWatch::Obj
 }
 
 void LabelWatch::write_event(const std::string& key, Told& told) {
-    constexpr std::size_t longest_message = 900;  // an Event's message has at most 1 KiB
     const auto warn = [](const std::string& warning) { spdlog::warn("discovery: {}", warning); };
     connector::KubeEvents& events =
         events_.try_emplace(told.object.reference.name_space, event_client_, instance_, warn).first->second;
     if (events.queued() >= events_at_once) return;
-    const std::string message = wire::printable_ascii(told.verdict.message.substr(0, longest_message));
+    const std::string message = wire::printable_ascii(shortened_for_event(told.verdict.message));
     // Every replica of the planner arrives at the same number, so the API server keeps one Event. A workload
     // that was there before this process may have had that number from an earlier one.
     const bool is_older = told.object.is_as_first_listed && told.object.workload.created < begun_;

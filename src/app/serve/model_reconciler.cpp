@@ -116,9 +116,7 @@ void ModelReconciler::delete_old_data() {
 
 void ModelReconciler::watch_labels(LabelWatch& labels) {
     for (auto& [name, record] : parts_.table.records()) {
-        if (record.running && record.running->awaits_engine() &&
-            deployment_of(record).metric_sources().bus.connected)
-            labels.note_engine(record.running->labelled.value());
+        if (record.running && record.running->awaits_engine()) watch_engine_search(record, labels);
         if (!record.removal || record.removal->is_certain) continue;
         if (auto explained = labels.explain(record); explained && explained->cause != record.removal->cause) {
             record.removal = std::move(explained);
@@ -127,6 +125,12 @@ void ModelReconciler::watch_labels(LabelWatch& labels) {
     }
     if (labels.take_change()) round_is_due_ = true;
     labels.announce(parts_.table, listed_workloads_);
+}
+
+void ModelReconciler::watch_engine_search(ModelRecord& record, LabelWatch& labels) {
+    const MetricSources sources = deployment_of(record).metric_sources();
+    if (sources.bus.connected) return labels.note_engine(record.running->labelled.value());
+    if (note_engine_problems(record, sources.discovery.remarks, now())) enqueue(record.name);
 }
 
 void ModelReconciler::read_desired() {

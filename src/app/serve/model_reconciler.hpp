@@ -73,6 +73,7 @@ private:
 
     void tick();
     void watch_labels(LabelWatch&);
+    void watch_engine_search(ModelRecord&, LabelWatch&);
     void delete_old_data();
     void read_desired();
     void take(const DesiredModels&);

@@ -258,8 +258,7 @@ std::string restrict_model(const LabelledModel& model, const std::set<std::strin
         settings["measure_only"] = scalar_node(true);
         return has_engine ? "To choose targets, see dynaplan status, and set " + missing + '.'
                           : "No pod has answered with the metrics of an inference engine; start a replica, "
-                            "enable its metrics, or set dynaplan/port and dynaplan/path. dynaplan status "
-                            "shows what was tried.";
+                            "enable its metrics, or set dynaplan/port and dynaplan/path.";
     }
     for (const ManagedWorkload& workload : model.workloads) {
         if (workload.autoscaler.empty()) continue;
