@@ -133,6 +133,13 @@ TEST_CASE("frontend meter: behind a gateway, rejections still count, as those of
           std::vector{UnservedObserved{.window = Seconds{2}, .rejected = 57, .from_engines = true}});
 }
 
+TEST_CASE("frontend meter: behind a gateway, the queue of the first window is announced") {
+    MeterRig rig{{.series = {"dynamo", false, "m"}, .behind_gateway = true}};
+    for (const double at : {0, 2, 4}) rig.page(at, fast_requests(10 * at) + of_model("queued_requests", 30));
+    REQUIRE(rig.latency.size() == 3);
+    CHECK(rig.latency.front() == LatencyObserved{.pending = 30, .from_engines = true});
+}
+
 TEST_CASE("frontend meter: requests without a model or a worker are unrouted, and nothing else") {
     MeterRig rig{{}};
     rig.page(0, "");

@@ -200,6 +200,13 @@ bool FrontendMeter::counts_at_zero(const Frontend& f) const {
            });
 }
 
+// The requests of the first window arrived at an unknown time.
+void FrontendMeter::report_found(std::optional<double> pending) {
+    if (std::exchange(reported_pending_, true) || pending.value_or(0.0) <= 0.0) return;
+    Event found{TimePoint{}, LatencyObserved{.pending = pending, .from_engines = true}};
+    sink_.take(found);
+}
+
 void FrontendMeter::close_window() {
     if (std::ranges::none_of(frontends_, [](const auto& entry) { return entry.second.windows_ago == 0; }))
         return;
@@ -216,6 +223,7 @@ void FrontendMeter::close_window() {
     const Seconds window = window_end_ - std::exchange(window_start_, window_end_);
     const wire::FrontendValues increases = std::exchange(increases_, {});
     quiet_ = !shows_requests(now, increases);
+    if (settings_.behind_gateway && !settings_.table.gateway) report_found(pending_requests(now));
     if (!settings_.table.gateway) {
         // Behind a gateway, a frontend misses the same wait as the engines do.
         Event latency{TimePoint{}, LatencyObserved{window, increases.histogram(Meaning::ttft),

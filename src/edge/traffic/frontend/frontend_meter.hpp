@@ -70,6 +70,7 @@ private:
     void note_low_priority(const wire::FrontendValues&);
     void check_series(const Frontend&);
     void note_missing(const std::string& name, Frontend&, const std::string& missing);
+    void report_found(std::optional<double> pending);
     void close_window();
     [[nodiscard]] UnservedObserved unserved(Seconds window, const wire::FrontendValues& now,
                                             const wire::FrontendValues& increases, bool model_known) const;
@@ -88,6 +89,7 @@ private:
     Seconds window_end_{0.0};
     bool quiet_ = true;                  // the last window had no request
     std::optional<Seconds> request_at_;  // the end of the last window that had one
+    bool reported_pending_ = false;
     bool told_low_priority_ = false;
     std::optional<bool> reported_wake_;
     std::set<std::string> warned_;

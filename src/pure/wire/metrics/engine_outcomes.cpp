@@ -131,8 +131,12 @@ EngineOutcome OutcomeReader::read(const EnginePage& before, const EnginePage& no
         out.ttft->departed_ms = left.ttft_ms;
     }
     if (now.engine->counts_preemption_at_once) out.preempted = increase(preemptions);
+    const bool starts = std::exchange(first_, false) && level(before, requests) <= level(before, running);
     // An engine that counts first tokens when their request ends would make them look overdue.
-    if (out.ttft && !now.total(pass_seconds)) out.pending = level(now, waiting);
+    if (out.ttft && !now.total(pass_seconds)) {
+        out.pending = level(now, waiting);
+        out.pending_before = starts ? 0.0 : level(before, waiting);
+    }
     if (role == Role::decode && now.request_itl_buckets.size() > 1 && now.total(request_itl_seconds))
         out.request_itl = counts_in_buckets(before.request_itl_buckets, now.request_itl_buckets,
                                             increase(request_itl_seconds));
@@ -184,6 +188,7 @@ std::vector<EventBody> FleetOutcomes::add(const std::string& worker_id, Role rol
     if (outcome.rejected) rejected_ = rejected_.value_or(0.0) + *outcome.rejected;
     if (outcome.pending) {
         Pending& last = pending_[role].try_emplace(worker_id, Pending{0.0, now, now}).first->second;
+        found_[role] += outcome.pending_before.value_or(last.requests) - last.requests;
         last = {*outcome.pending, now, now + std::max(least_expiry, 2.0 * (now - last.at))};
     }
     return events;
@@ -192,8 +197,11 @@ std::vector<EventBody> FleetOutcomes::add(const std::string& worker_id, Role rol
 // A request that passes two roles gets the TTFT of the prefill engine, and then that of the decode engine.
 std::vector<EventBody> FleetOutcomes::close(Seconds now) {
     const Seconds window = now - std::exchange(*opened_at_, now);
-    for (const Role role : all_roles)
-        std::erase_if(pending_[role], [&](const auto& entry) { return now > entry.second.until; });
+    const auto expired = [now](const auto& entry) { return now > entry.second.until; };
+    for (const Role role : all_roles) {
+        for (const auto& entry : pending_[role]) found_[role] -= expired(entry) ? entry.second.requests : 0.0;
+        std::erase_if(pending_[role], expired);
+    }
     const auto ttft = std::exchange(ttft_, {});
     if (ttft.decode && total_count(*ttft.decode) > 0.0)
         decode_ttft_ms_ = ttft.decode->sum_ms / total_count(*ttft.decode);
@@ -213,6 +221,9 @@ std::vector<EventBody> FleetOutcomes::close(Seconds now) {
     }
     if (preempted_ > 0.0) latency.preempted = std::exchange(preempted_, 0.0);
     std::vector<EventBody> events;
+    if (const double found = std::exchange(found_, {})[first]; found != 0.0)
+        events.emplace_back(LatencyObserved{
+            .pending = std::max(0.0, found), .from_engines = true, .abandoned = std::max(0.0, -found)});
     if (latency.ttft || latency.itl) events.emplace_back(std::move(latency));
     if (rejected_)
         events.emplace_back(UnservedObserved{

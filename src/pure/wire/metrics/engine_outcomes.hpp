@@ -31,6 +31,8 @@ struct EngineOutcome {
     std::optional<double> abandoned{};           // stopped pending without a first token
     double cut_tokens = 0.0;  // that were not generated, because their clients left the queue
     double preempted = 0.0;   // began a pause that `itl` does not include yet
+    // Those that were pending at the earlier scrape, unless the engine has only just started.
+    std::optional<double> pending_before{};
 };
 
 class OutcomeReader {
@@ -40,6 +42,7 @@ public:
     void reset() {
         losses_ = {};
         departures_ = {};
+        first_ = true;
     }
 
 private:
@@ -57,6 +60,7 @@ private:
     EngineDepartures departures_;
     double requests_ = 0.0;  // decayed sums
     double streamed_ = 0.0;
+    bool first_ = true;  // no page has been read since the start or a reset
 };
 
 // Adds up the engines of a deployment.
@@ -82,6 +86,7 @@ private:
     double preempted_ = 0.0;
     std::optional<double> rejected_;  // stays once seen, so that the events cover all of the time
     PerRole<std::map<std::string, Pending>> pending_;
+    PerRole<double> found_;        // pending requests that came into view, less those that left it
     double decode_ttft_ms_ = 0.0;  // the latest mean
 };
 

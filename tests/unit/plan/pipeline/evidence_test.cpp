@@ -296,3 +296,37 @@ TEST_CASE("evidence: the late requests of a congestion are also its slow ones") 
     CHECK(s.measured().attainment_min.value() == doctest::Approx(0.25));
     CHECK(s.measured().attainment_max.value() == doctest::Approx(0.5));
 }
+
+TEST_CASE("evidence: a queue that exists at the first report is not counted again, whoever reports it") {
+    enum class Place : std::uint8_t { frontend, engines, gateway };
+    for (const Place place : {Place::frontend, Place::engines, Place::gateway}) {
+        for (const double target_ms : {500.0, 8000.0}) {
+            Source s;
+            s.config.ttft = Millis{target_ms};
+            if (place == Place::engines)
+                s.evidence.take(LatencyObserved{.pending = 1000.0, .from_engines = true}, {}, s.config);
+            // 20 requests arrive each second, and 10 are served.
+            for (int i = 1; i <= 60; ++i) {
+                const double queue = 1000.0 + 10.0 * i;
+                const double in_front = place == Place::gateway ? queue : 0.0;
+                LatencyObserved latency = served(std::vector<double>(10, 90'000.0), queue - in_front);
+                latency.from_engines = place != Place::frontend;
+                s.run(1, latency, UnservedObserved{one_second, {std::nullopt, in_front}});
+                if (i % 5 == 0) CHECK(s.measured().requests <= 20.0 * i);
+            }
+            INFO(static_cast<int>(place), " ", target_ms);
+            CHECK(s.measured().requests >= 20.0 * (58.0 - target_ms / 1000.0));
+            CHECK(s.attainment() < 0.1);
+        }
+    }
+}
+
+TEST_CASE("evidence: the window covers the time since the first report, and goes on through silence") {
+    Source s;
+    s.run(3, std::nullopt);
+    s.run(7, served({200, 200}));
+    CHECK((s.measured().window == Seconds{7.0} && s.measured().requests == 14.0));
+    s.run(89, std::nullopt);
+    s.run(1, served(std::vector<double>(100, 200.0)));
+    CHECK((s.measured().window == Seconds{60.0} && s.measured().requests == 100.0));
+}

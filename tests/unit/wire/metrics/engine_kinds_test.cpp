@@ -286,6 +286,39 @@ TEST_CASE("engine outcomes: the TTFT of two roles adds up") {
     CHECK(latency.pending == 1.0);
 }
 
+TEST_CASE("engine outcomes: a queue that comes into view or leaves it is announced") {
+    wire::FleetOutcomes outcomes;
+    // Returns the net change that is announced.
+    const auto scrape = [&outcomes](int at, const char* engine, double before, double now) {
+        wire::EngineOutcome outcome{wire::LatencyCounts{}, {}, now, {}};
+        outcome.pending_before = before;
+        const std::vector<EventBody> events = outcomes.add(engine, Role::decode, outcome, Seconds{at});
+        if (events.size() < 2) return 0.0;
+        const auto& found = std::get<LatencyObserved>(events.front());
+        CHECK((found.window == Seconds{0.0} && found.from_engines && !found.ttft));
+        return found.pending.value_or(0.0) - found.abandoned.value_or(0.0);
+    };
+    scrape(0, "a", 100, 110);
+    CHECK(scrape(1, "a", 110, 120) == 100);
+    CHECK(scrape(1, "late", 50, 60) == 0);
+    CHECK(scrape(2, "a", 120, 130) == 50);
+    CHECK(scrape(3, "a", 0, 5) == 0);  // after its restart
+    CHECK(scrape(4, "a", 5, 5) == -130);
+    CHECK(scrape(12, "a", 5, 5) == -60);  // the other one is silent
+    CHECK(scrape(12, "late", 60, 200) == 0);
+    CHECK(scrape(13, "a", 5, 5) == 60);
+}
+
+TEST_CASE("engine outcomes: the first queue of an engine that has just started is new") {
+    for (const double earlier_s : {0.0, 100.0}) {
+        const Scraped all = scrape_for(5, "vllm:", [=](double s) {
+            return busy_vllm(s + earlier_s,
+                             {{"num_requests_waiting", 40}, {"time_to_first_token_seconds_sum", s}});
+        });
+        CHECK((all.latencies.front().window == Seconds{0.0}) == (earlier_s > 0.0));
+    }
+}
+
 TEST_CASE("engine outcomes: server errors are rejections only if they come while the engine is full") {
     const auto rejected = [](const char* handler, bool full) {
         return scrape_for(60, "vllm:",

@@ -34,8 +34,23 @@ double Evidence::count_overdue(double pending, TimePoint now, Seconds target) {
     return at <= now - target ? std::clamp(arrived - first_tokens_, 0.0, pending) : 0.0;
 }
 
+// Requests that come into view, or leave it, have not just arrived or ended. They count as counted already,
+// as they are after a restart of the planner.
+void Evidence::take_found(double requests) {
+    first_tokens_ -= requests;
+    overdue_ = std::max(0.0, overdue_ + requests);
+}
+
 void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig& config) {
-    if ((!e.ttft && !e.itl) || (e.from_engines && frontend_until_ >= now)) return;
+    if (e.from_engines && frontend_until_ >= now) return;
+    if (e.from_engines && !e.ttft && !e.itl && e.window <= Seconds{0.0})
+        return take_found(bounded_count(e.pending.value_or(0.0)) - bounded_count(e.abandoned.value_or(0.0)));
+    if (!e.ttft && !e.itl) return;
+    if (e.ttft && e.pending && !e.from_engines && !sees_first_tokens(now)) {
+        arrived_.clear();
+        overdue_ = bounded_count(*e.pending);
+    }
+    open_.seconds += std::clamp(e.window.count(), 0.0, outcome_window_s);
     latency_until_ = expiry(now, e.window);
     if (e.ttft && !e.from_engines) readable_until_ = frontend_until_ = latency_until_;
     if (e.itl) {
@@ -75,6 +90,7 @@ void Evidence::take(const LatencyObserved& e, TimePoint now, const PlannerConfig
     open_.departed += departed;
     open_.ttft_ms += bounded_count(e.ttft->sum_ms - bounded_count(e.departed_ms.value_or(0.0)) +
                                    (served - departed) * waited.count());
+    if (arrived_.empty()) arrived_.emplace_back(now - Seconds{config.ttft}, first_tokens_ + overdue_);
     // These no longer count as overdue: they were rejected, or have had their first token before.
     const double abandoned = bounded_count(e.abandoned.value_or(0.0));
     first_tokens_ += served + abandoned;
@@ -102,16 +118,20 @@ void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
     if (mode == Mode::agg && waiting.prefill)
         waiting = {std::nullopt, *waiting.prefill + waiting.decode.value_or(0.0)};
     double seen = e.rejected.value_or(0.0) + e.unrouted.value_or(0.0);
+    double found = 0.0;
     const double growth_before = growth_.prefill + growth_.decode;
     for (const Role role : all_roles) {
         std::optional<double> count;
         if (waiting[role] && has_role(mode, role)) count = bounded_count(*waiting[role]);
         // What the first report holds arrived at an unknown time.
         if (count && waiting_[role]) growth_[role] += *count - *waiting_[role];
+        if (count && !waiting_[role]) found += *count;
         waiting_[role] = count;
         seen += count.value_or(0.0);
         waited_s_ += count.value_or(0.0) * std::min(e.window.count(), outcome_window_s);
     }
+    // A frontend's pending requests include those that wait.
+    take_found(sees_first_tokens(now) ? std::max(0.0, found - overdue_) : found);
     largest_step_ = std::max(largest_step_, growth_.prefill + growth_.decode - growth_before);
     if (seen > 0.0) unserved_at_ = now;
     open_.rejected += bounded_count(e.rejected.value_or(0.0));
@@ -122,6 +142,7 @@ void Evidence::take(const UnservedObserved& e, TimePoint now, Mode mode) {
 }
 
 void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& config) {
+    const double covered_s = std::max({open_.seconds, unserved_s_, engine_s_});
     if (unserved_until_ < now) {
         waiting_ = {};
         growth_per_s_ = {};
@@ -142,7 +163,7 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     if (latency_until_ < now) {
         latency_until_.reset();
         arrived_.clear();
-        overdue_ = 0.0;
+        overdue_ = std::min(overdue_, waiting_.prefill.value_or(0.0) + waiting_.decode.value_or(0.0));
     }
     for (const Role role : all_roles) work[role].held_back = growth_per_s_[role] * work[role].elapsed;
     Work& entry = work[entry_role(config.mode)];
@@ -167,8 +188,10 @@ void Evidence::close(PerRole<Work>& work, TimePoint now, const PlannerConfig& co
     }
 
     open_.end = now;
-    open_.seconds = entry.elapsed;
-    if (latency_until_ || rejected_rps()) closed_.push_back(open_);
+    // The window begins with the first report, and then goes on through silence. If it began anew, the
+    // requests that are reported late would pass for a high rate.
+    open_.seconds = closed_.empty() ? std::min(covered_s, outcome_window_s) : entry.elapsed;
+    if (covered_s > 0.0 || latency_until_ || rejected_rps() || !closed_.empty()) closed_.push_back(open_);
     open_ = {};
     // By their middle, so that jitter of the ticks does not decide.
     std::erase_if(closed_, [&](const Interval& i) {

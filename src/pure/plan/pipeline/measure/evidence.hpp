@@ -92,6 +92,7 @@ private:
             a.added(slow_min, slow_max, unspread, unspread_slow, departed, preempted);
         }
     };
+    void take_found(double requests);
     [[nodiscard]] double count_overdue(double pending, TimePoint now, Seconds target);
     // The requests of the closed intervals that met both targets.
     [[nodiscard]] Bounded count_in_time(const Interval& sum) const;
