@@ -177,6 +177,10 @@ private:
             driver_->observe(read);
         };
         callbacks.on_fresh_graph = [this](const wire::WorkerGraph& graph) { pauses_.observe(graph); };
+        callbacks.owns_counts = [this](Role role) {
+            return service_ != nullptr && service_->leading() && !service_->planner().config().advisory &&
+                   !service_->planner().config().measure_only && !service_->planner().paused(role);
+        };
         callbacks.on_remark = [this](const std::string& remark) { log_(true, remark); };
         callbacks.on_scaled = [this](const std::string& pool, const wire::PoolChange& change) {
             record(events_->scaled(change.role, pool, change.from, change.to));

@@ -198,6 +198,7 @@ void KubeFleet::write() {
         return fail(next.pool + " was not scaled up: a " + kind +
                     " replica now takes more GPUs or watts than the decision assumed");
     }
+    if (Part* part = part_of(next)) part->inventory.history().sent(next.to);
     client_.call(work_->scaling->call(),
                  [this, alive = std::weak_ptr{alive_}](const net::KubeResult<std::string>& answer) {
                      if (alive.expired()) return;

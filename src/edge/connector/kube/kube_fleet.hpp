@@ -95,6 +95,8 @@ public:
         std::function<void(const wire::WorkerGraph&)> on_fresh_graph{};
         // Before each inventory.
         std::function<void(const port::ModelPods&)> on_pods{};
+        // Whether only this planner should change the role's counts now. Without it, others may.
+        std::function<bool(Role)> owns_counts{};
     };
 
     KubeFleet(boost::asio::io_context&, net::KubeClient&, KubeFleetOptions, Callbacks);

@@ -170,7 +170,8 @@ void KubeFleet::follow_parts() {
         const wire::GraphPool* pool = pool_of(part);
         if (pool == nullptr) continue;
         part.object = pool->name;
-        if (part.inventory.history().observe(Replicas{pool->replicas}, uptime())) ++reversals_;
+        const bool ours = callbacks_.owns_counts && callbacks_.owns_counts(part.role);
+        if (part.inventory.history().observe(Replicas{pool->replicas}, uptime(), ours)) ++reversals_;
         if (options_.pods.enabled || options_.workloads.pod_deletion_cost)
             watch_.follow_pods(pool->name, wire::pod_selector_of(*last_, *pool));
         targets.push_back(source_->scale_target(pool->name));

@@ -81,7 +81,7 @@ function marginText({margin, margin_parts: parts = {}}) {
 function tuningText(tuning) {
   const chosen = [`forecast ${tuning.forecast}`, `margin ${number(100 * tuning.margin)}%`, `window ${duration(tuning.window_s)}`,
     ...(tuning.minimum ? [`minimum ${tuning.minimum}`] : [])];
-  const reach = tuning.replicas_to_reach ? `; slo_attainment would have taken ${number(tuning.replicas_to_reach)}` : '';
+  const reach = tuning.replicas_to_reach ? `; in hindsight, another tuning reaches slo_attainment on ${number(tuning.replicas_to_reach)}` : '';
   return `tuning: ${chosen.join(', ')}; would have attained ${percentText(tuning.attainment)} on ${number(tuning.replicas)} replicas${reach}`;
 }
 

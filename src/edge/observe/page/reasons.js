@@ -25,7 +25,7 @@ const REASONS = {
   disabled: {text: 'This scaling method is disabled'},
   step_capped: {text: 'Limited by the scaling rate', ends: 'the next step is allowed'},
   scale_down_capped_by_throughput: {text: 'Scale-down limited by the forecast', ends: 'the forecast falls'},
-  scale_down_refused_consolidation: {text: 'Fewer replicas could not safely carry the load', ends: 'the load falls further'},
+  scale_down_refused_consolidation: {text: 'Fewer replicas would not be safe', ends: 'the load leaves enough room, and no requests are queued or late'},
   scale_down_stabilizing: {text: 'Waiting before scaling down', ends: 'the load has stayed low for the scale-down window'},
   scale_down_disabled: {text: 'Scale-down is disabled', ends: 'load_scaling_down_sensitivity is set above 0'},
   decision_pending: {text: 'Waiting for the scheduler', ends: 'the decision is acknowledged', expires: true},

@@ -121,9 +121,9 @@ function isWarmUp(hold, state, run) {
 // The holds of a role, and the last tick's reason if it adds something.
 function conditionsOf(role, state, run) {
   const holds = state.holds.filter((hold) => hold.role === role).map((hold) => ({...hold, warm_up: isWarmUp(hold, state, run)}));
-  const {reason, scale_down_at: earliest} = state.roles[role];
+  const {reason, scale_down_at: earliest, conclusion} = state.roles[role];
   const blocks = describe({reason}).ends && !holds.some((hold) => hold.reason === reason);
-  return reason && (blocks || !holds.length) ? [...holds, {reason, earliest}] : holds;
+  return reason && (blocks || !holds.length) ? [...holds, {reason, earliest, conclusion}] : holds;
 }
 
 function endOf(condition, state, now) {
@@ -132,7 +132,8 @@ function endOf(condition, state, now) {
   const clock = (seconds) => `${timeZone.text(1000 * seconds).slice(11)} ${timeZone.name()}`;
   const start = `${condition.since ? `Since ${clock(condition.since)}. ` : ''}Ends when ${ends}`;
   const {reason, earliest} = condition;
-  if (earliest && reason === 'scale_down_refused_consolidation') return `${start}, or at about ${clock(earliest)}.`;
+  // This reason has several causes, and the conclusion names the present one.
+  if (reason === 'scale_down_refused_consolidation') return earliest ? `${start}, or at about ${clock(earliest)}.` : condition.conclusion ?? `${start}.`;
   const length = reason === 'scale_down_stabilizing' && state.scale_down_window_s ? ` (${duration(state.scale_down_window_s)})` : '';
   if (!condition.deadline) return `${start}${length}.${earliest ? ` Not before about ${clock(earliest)}.` : ''}`;
   const left = duration(Math.max(0, Math.ceil(condition.deadline - now)));

@@ -183,6 +183,7 @@ void PoolInventory::add_warnings(const GraphPool& pool, TimePoint now) {
                                                  " is not allocated, so it counts with the GPUs that it asks "
                                                  "for; see the Events of its pod, and check the DRA driver"});
     }
+    if (const auto changed = history_.warning(pool.name)) warnings_.push_back(*changed);
     if (table_) warn_of_pods(pool, *table_);
     if (table_ && !table_->foreign().empty()) {
         warnings_.push_back(

@@ -211,10 +211,10 @@ std::string full_stop(Reason reason, const RoleWhy& y) {
 std::string stage_sentence(const std::string& name, const Stages& s, const StageResult& stage,
                            const StageResult* input) {
     const std::string out = " " + name + ": " + pluralized(stage.replicas.count(), "replica");
+    const std::string_view cause = reason_text(stage.reason, s).cause;
     const bool passed_on =
-        input != nullptr && input->replicas == stage.replicas && input->reason == stage.reason;
-    if (passed_on || stage.reason == Reason::no_change) return out + ".";
-    return out + because(reason_text(stage.reason, s).cause) + ".";
+        input != nullptr && input->replicas == stage.replicas && reason_text(input->reason, s).cause == cause;
+    return passed_on ? out + "." : out + because(cause) + ".";
 }
 
 std::string breach_text(const EngineBreach& breach) {

@@ -91,9 +91,13 @@ std::string tuning_sentences(const Stages& s) {
            percent(std::floor(tuning.attainment * parts + 1e-6) / parts) +
            " of the requests with an average of " + brief(tuning.replicas) + " replicas.";
     if (tuning.reaches_setting) return out;
-    return out + (tuning.replicas_to_reach ? " Reaching slo_attainment would have taken " +
-                                                 brief(*tuning.replicas_to_reach) + " replicas."
-                                           : " No other tuning would have reached slo_attainment either.");
+    if (!tuning.replicas_to_reach) return out + " No other tuning would have reached slo_attainment either.";
+    const std::string other = brief(*tuning.replicas_to_reach) + " replicas.";
+    if (*tuning.replicas_to_reach > tuning.replicas)
+        return out + " Reaching slo_attainment would have taken " + other;
+    return out + " In hindsight, another tuning would have reached slo_attainment with " + other +
+           " Dynaplan has not switched to it, because it discounts a short history and rare incidents, and "
+           "avoids frequent starts.";
 }
 
 std::string gain_clause(const Stages& s) {

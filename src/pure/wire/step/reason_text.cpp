@@ -20,6 +20,24 @@ std::string_view safety_cause(SafetyLimit limit) {
            "throughput";
 }
 
+// The stage that refused a scale-down tells why.
+std::optional<ReasonText> refusal_text(const Stages& stages) {
+    if (stages.stabilize.replicas <= stages.recommend.replicas) {
+        if (stages.stabilize.reason != Reason::scale_down_refused_consolidation) return std::nullopt;
+        return ReasonText{"some requests are late", "they are served in time again"};
+    }
+    switch (stages.stabilize.reason) {
+        case Reason::backlog:
+            return ReasonText{"an engine has a queue or is too slow, and cannot take on more load",
+                              "it has caught up"};
+        case Reason::latency_breach: return ReasonText{"the engines miss a latency target", "they meet it"};
+        case Reason::unserved_demand:
+            return ReasonText{"a frontend or gateway may be holding requests back", "requests pass it again"};
+        case Reason::no_fpm_data: return ReasonText{"the load is not measured", "it is"};
+        default: return std::nullopt;
+    }
+}
+
 // The reasons that the default policy words differently from the classic one.
 ReasonText default_policy_text(Reason reason) {
     using enum Reason;
@@ -28,8 +46,8 @@ ReasonText default_policy_text(Reason reason) {
         case model_not_ready:
             return {"the capacity of a replica is not measured yet", "the engines have served more requests"};
         case scale_down_refused_consolidation:
-            return {"fewer replicas could not handle the load",
-                    "the load falls further, with no queues or missed targets"};
+            return {"fewer replicas would leave too little room for fluctuations of the load",
+                    "the load falls further"};
         case minimum_applied: return {"the minimum replica count applies"};
         case maximum_applied:
             return {"the maximum replica count is reached", "the load falls or you raise the maximum"};
@@ -85,7 +103,7 @@ ReasonText reason_text(Reason reason) {
         case safety_limit: return {"a safety limit changed the decision"};
         case workload_missing: return {"the workload is not found", "it is created again", true};
         case last_load_applied:
-            return {"the model is restarting at its last measured load",
+            return {"the model lost most of its replicas, and its last measured load needs this count",
                     "the new replicas have measured the load"};
         case step_capped: return {"the step size is limited", "the next step is due"};
         case budget_capped: return {"the GPU budget is exhausted", bounds};
@@ -128,6 +146,9 @@ ReasonText reason_text(Reason reason) {
 
 ReasonText reason_text(Reason reason, const Stages& stages) {
     if (reason == Reason::safety_limit && stages.safety) return {safety_cause(stages.safety->limit)};
+    const bool refuses =
+        reason == Reason::scale_down_refused_consolidation || reason == stages.stabilize.reason;
+    if (const auto text = refuses ? refusal_text(stages) : std::nullopt) return *text;
     if (!stages.trial || reason != stages.recommend.reason) return default_policy_text(reason);
     if (reason == Reason::scaling_in_progress)
         return {"it is too early to tell whether the extra replicas help",

@@ -125,6 +125,23 @@ TEST_CASE("scale history: the third reversal in a row is an obstacle, until a wr
     CHECK(!history.obstacle());
 }
 
+TEST_CASE("scale history: a count that another writer has changed is a warning for 10 minutes") {
+    ScaleHistory history;
+    history.observe(Replicas{2}, at_seconds(0));
+    history.observe(Replicas{3}, at_seconds(1), false);
+    history.sent(Replicas{4});
+    history.observe(Replicas{4}, at_seconds(2));
+    history.written(Replicas{4}, Replicas{5}, at_seconds(3));
+    history.observe(Replicas{5}, at_seconds(400));
+    CHECK(!history.warning("chat"));
+    history.observe(Replicas{4}, at_seconds(1000));
+    history.written(Replicas{4}, Replicas{5}, at_seconds(1001));
+    history.observe(Replicas{5}, at_seconds(1599));
+    CHECK(history.warning("chat").value().message.find("replicas of chat from 5 to 4") != std::string::npos);
+    history.observe(Replicas{5}, at_seconds(1600));
+    CHECK(!history.warning("chat"));
+}
+
 TEST_CASE("scale history: refused replicas are blocked after the grace time, while they are asked for") {
     ScaleHistory history;
     const auto blocked = [&history](double at) {

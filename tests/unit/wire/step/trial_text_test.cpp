@@ -259,6 +259,29 @@ TEST_CASE_FIXTURE(SteadyRole,
     const Tuning read = stages_read_from(json()).tuning.value();
     CHECK(read.forecast == ForecastKind::period);
     CHECK(read.replicas_to_reach == 9.1);
+    tuning.replicas_to_reach = 5.2;
+    CHECK(text() ==
+          Contains("In hindsight, another tuning would have reached slo_attainment with 5.2 replicas. "
+                   "Dynaplan has not switched to it, because"));
+}
+
+TEST_CASE_FIXTURE(SteadyRole, "a scale-down that is refused names its cause") {
+    using enum Reason;
+    recommend(5, scale_down_refused_consolidation);
+    CHECK(conclusion() == Contains("Keeping 5 replicas, because some requests are late."));
+    stages.recommend = {Replicas{2}, scale_down};
+    for (const auto& [reason, cause] :
+         {std::pair{backlog, "because an engine has a queue"},
+          {latency_breach, "because the engines miss a latency target"},
+          {unserved_demand, "may be holding requests back"},
+          {no_fpm_data, "because the load is not measured"},
+          {scale_down_refused_consolidation, "too little room for fluctuations"}}) {
+        stages.stabilize.reason = reason;
+        CHECK(conclusion() == Contains(cause));
+        CHECK(text() == Contains(cause));
+        CHECK(text() == Contains("Hold: 5 replicas. Limit: 5 replicas."));
+        CHECK(states({scale_down_refused_consolidation}));
+    }
 }
 
 TEST_CASE_FIXTURE(SteadyRole, "trials: JSON has the members that are set, and they are read back") {

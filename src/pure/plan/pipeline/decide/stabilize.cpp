@@ -104,6 +104,8 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     if (demand.measured && tried > std::max(by_rate, out.replicas))
         by_rate = from > tick.counted_replicas ? tick.counted_replicas : std::min(tried, from - Replicas{1});
     if (tick.ready >= tick.counted_replicas) keep(by_rate, Reason::step_capped);
+    if (out.reason == Reason::scale_down_refused_consolidation && out.replicas > in.replicas)
+        return {out, window, std::nullopt, enough};
     if (!waits || out.replicas != tick.counted_replicas) return {out, window};
     TimePoint next = enough_.last_at_least(tick.counted_replicas).value_or(tick.now - window) + window;
     if (by_rate >= tick.counted_replicas)

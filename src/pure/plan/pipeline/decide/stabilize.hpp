@@ -18,6 +18,8 @@ struct Stabilized {
     StageResult result;
     Seconds window{0.0};
     std::optional<TimePoint> scale_down_at{};  // when the next one is allowed, if the load stays as it is
+    // If this stage refuses a scale-down: the count that would do without queues and breaches.
+    std::optional<Replicas> enough{};
 };
 
 class StabilizeStage {

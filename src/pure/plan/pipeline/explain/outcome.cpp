@@ -75,6 +75,19 @@ void write_forecast(const Facts& facts, Stages& s) {
     s.tuning = facts.tick.tuning;
 }
 
+// A refused scale-down has one reason in decisions and metrics. Its stage tells the cause, unless that is the
+// room for fluctuations of the load.
+Reason stabilize_reason_of(const RoleStages& c) {
+    const auto [kept, reason] = c.stabilized.result;
+    const Facts& facts = c.facts;
+    if (!c.stabilized.enough) return reason;
+    if (kept > *c.stabilized.enough)
+        return facts.tick.fleet.breach ? Reason::latency_breach : Reason::backlog;
+    if (!facts.demand.measured) return Reason::no_fpm_data;
+    const Replicas for_hidden = facts.tick.replicas_for(facts.capacity.engines_for(facts.demand.hidden_load));
+    return for_hidden >= kept ? Reason::unserved_demand : reason;
+}
+
 Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence,
                  const std::optional<MeasuredOutcomes>& measured) {
     Stages s;
@@ -100,7 +113,7 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
         s.capacity.attainment_source = AttainmentSource::unknown;
     }
     s.recommend = c.recommended.result;
-    s.stabilize = c.stabilized.result;
+    s.stabilize = {c.stabilized.result.replicas, stabilize_reason_of(c)};
     s.hold = c.held.result;
     s.limit = c.limited.result;
     s.safety = c.limited.safety;
