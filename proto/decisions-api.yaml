@@ -271,6 +271,7 @@ paths:
       description: At the root of a process with `deployments`, this and the next two paths cover all of them.
       parameters:
         - {name: history, in: query, description: Adds `gpu_history`., schema: {type: string}}
+        - {name: shared_gpus, in: query, description: Adds `shared_gpus`., schema: {type: string}}
       responses:
         "200":
           description: One row for each deployment.
@@ -732,6 +733,19 @@ components:
               problem: {type: string, nullable: true, description: Why its newest settings are not in force.}
               since: {type: number, description: The Unix time at which it entered the state.}
               scaling_stopped: {type: boolean, description: As the metric dynaplan_model_scaling_stopped.}
+        shared_gpus:
+          type: object
+          description: The budget and the GPUs of each model, also of a removed one, for up to 4 hours since the start; likewise.
+          properties:
+            from: {type: number, description: The Unix time since which all lists are complete.}
+            budget: {type: array, description: "The changes as [Unix time, GPUs]. null is no limit.", items: {type: array, items: {type: number, nullable: true}}}
+            models:
+              type: array
+              items:
+                type: object
+                properties:
+                  name: {type: string}
+                  gpus: {type: array, description: "The changes as [Unix time, GPUs].", items: {type: array, items: {type: number}}}
         teams:
           type: array
           description: The sums of the running models of each namespace; likewise.

@@ -34,7 +34,7 @@ app_serve_src = files(
   'adapters/kube/kube_facts.cpp', 'adapters/kube/own_pods.cpp', 'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp',
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
-  'watch/pool_metrics.cpp', 'watch/quota_metrics.cpp', 'watch/usage_metrics.cpp',
+  'watch/pool_metrics.cpp', 'watch/quota_metrics.cpp', 'watch/shared_gpus.cpp', 'watch/usage_metrics.cpp',
   'retention/removed_models.cpp', 'retention/report_files.cpp',
   'usage/decision_notes.cpp', 'usage/history_json.cpp',
   'usage/ledger_file.cpp', 'usage/stored_usage.cpp', 'usage/usage_meter.cpp', 'usage/usage_rates.cpp',

@@ -104,6 +104,27 @@ class Outcomes(unittest.TestCase):
         tiles = browser.ask(TILES)
         self.assertEqual((tiles["SLO attainment"]["value"], tiles["SLO attainment (measured)"]["value"]), ("Unknown", "25%"))
 
+    def test_a_report_judges_each_time_by_the_limits_of_that_time(self) -> None:
+        events, journal, page = (self.folder / name for name in ("events.jsonl", "run.journal", "report.html"))
+        run = [{"t": 0, "event": "inventory", "role": "prefill", "ready": 2, "expected": 2}, *capped_engine(240)]
+        for event in run[1:]:
+            if 60 < event["t"] < 120:
+                event["fpm"]["queued_requests"] = {"num_prefill_requests": 10, "sum_prefill_tokens": 28_000}
+        run.append({"t": 180, "event": "config", "set": {"ttft": 9000, "max_gpu_budget": 4}})
+        events.write_text("".join(json.dumps(event) + "\n" for event in sorted(run, key=lambda event: event["t"])))
+        config = json.dumps({"mode": "prefill", "ttft": 1000, "prefill_engine_num_gpu": 1, "advisory": True, "max_gpu_budget": 8})
+        for words in (["replay", events, "--config", config, "--journal", journal], ["report", journal, "--out", page]):
+            subprocess.run([DYNAPLAN, *words], check=True, stdout=subprocess.DEVNULL)
+        self.browser.open(page)
+        self.browser.draw_all()
+        self.browser.picture(PICTURES / "report-limits.png", whole_page=True)
+        [shaded] = self.browser.ask("document.querySelector('#capacity .chart').layout.shapes")
+        self.assertAlmostEqual(self.browser.ask(f"(new Date('{shaded['x1']}') - new Date('{shaded['x0']}')) / 1000"), 60, delta=10)
+        self.assertIn("a queue stays on its engine", self.browser.text("#capacity"))
+        tiles = self.browser.ask(TILES)
+        self.assertRegex(tiles["GPU-hours"]["about"], "budget 4 to 8$")
+        self.assertIn("TTFT 1,000 to 9,000 ms", tiles["Time within targets (estimated)"]["about"])
+
     def serve(self, *settings: str) -> Planner:
         engine = FakeVllm(3)
         self.addCleanup(engine.close)

@@ -2,6 +2,7 @@
 """The page of all models, and the table of costs. Usage: overview_test.py DYNAPLAN PICTURES"""
 
 import os
+import itertools
 import json
 import pathlib
 import subprocess
@@ -83,6 +84,29 @@ class Overview(unittest.TestCase):
             self.assertEqual((chat[0], chat[7], code[0], code[7]), ("chat", "scaling", "code", "removed"))
             self.assertIn("the configuration no longer lists it", code[8])
             browser.picture(PICTURES / "overview-removed.png", whole_page=True)
+            self.assertEqual(browser.complaints, [])
+
+    def test_the_charts_keep_an_earlier_budget_and_the_gpus_of_a_model_that_was_created_again(self) -> None:
+        models = self.enterContext(Models(DYNAPLAN, self.folder, {"chat": 10, "code": 3}, QUICK | {"max_gpu_budget": 8}, replicas=3))
+        models.configure({"min_endpoint": 3})
+        planner = models.serve()
+        lines = "Object.fromEntries((document.querySelector('#shared-gpus .chart').data ?? []).map((t) => [t.name, t.y]))"
+
+        def levels(values: list) -> list:
+            return [value for value, _ in itertools.groupby(itertools.dropwhile(lambda value: not value, values))]
+
+        with Browser() as browser:
+            browser.visit(planner.url + "/")
+            browser.until(lines, lambda found: levels(found.get("code", [])) == [3])
+            models.wait_measured()
+            config = json.loads(models.config.read_text())
+            models.write(json.dumps(config | {"deployments": config["deployments"][:1]}))
+            browser.until(lines, lambda found: levels(found.get("code", [])) == [3, 0])
+            models.fleets["code"].scale(1)
+            models.configure({"max_gpu_budget": 5, "min_endpoint": 1}, {"chat": {"min_endpoint": 3}})
+            found = browser.until(lines, lambda found: found["code"][-1] > 0)
+            self.assertEqual((levels(found["budget"]), levels(found["code"])[:2], levels(found["chat"])), ([8, 5], [3, 0], [3]))
+            browser.picture(PICTURES / "overview-past.png", whole_page=True)
             self.assertEqual(browser.complaints, [])
 
     def test_a_models_name_stays_text(self) -> None:

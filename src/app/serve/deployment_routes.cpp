@@ -1,6 +1,7 @@
 #include "app/serve/deployment_routes.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <boost/algorithm/string/join.hpp>
@@ -40,7 +41,8 @@ DeploymentRoutes::DeploymentRoutes(const ServedDeployment::Parts& parts, Deploym
       seats_{budget},
       budget_{budget.shared()},
       models_{models},
-      config_problem_{parts.config_problem} {
+      config_problem_{parts.config_problem},
+      gpu_ticker_{parts.io, std::chrono::seconds{1}, [this] { observe_gpus(); }} {
     all_.add("GET", "/v1/deployments",
              [this](HttpRequest, const RouteParameters&, Reply reply) { list(std::move(reply)); });
     for (net::Router* router : {&all_, &dashboard_}) {
@@ -98,8 +100,23 @@ void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts) {
         write_models(w, models_);
         write_teams(w, deployments_, seats_);
     };
-    add_operator_routes(
-        add, {io_, parts.ledgers, running, write_process, [this] { return unreached_models(models_); }});
+    add_operator_routes(add, {io_, parts.ledgers, running, write_process,
+                              [this] { return unreached_models(models_); }, &shared_gpus_});
+}
+
+void DeploymentRoutes::observe_gpus() {
+    SharedGpus::Held held;
+    // A model that restarts with new settings keeps its GPUs.
+    for (const auto& [name, record] : models_.records()) {
+        if (record.state == ModelState::starting) held[name] = std::nullopt;
+    }
+    for (const auto& deployment : deployments_) {
+        const std::optional<usage::Rates>& rates = deployment->meter().rates();
+        held[deployment->name()] = rates ? std::optional{rates->gpus} : std::nullopt;
+    }
+    const std::int64_t budget = seats_.budgets().max;
+    shared_gpus_.observe(Seconds{std::chrono::system_clock::now().time_since_epoch()}.count(),
+                         budget < 0 ? std::nullopt : std::optional{static_cast<double>(budget)}, held);
 }
 
 std::vector<std::string> DeploymentRoutes::names() const {

@@ -23,8 +23,10 @@
 #include "app/serve/live_http.hpp"
 #include "app/serve/serve_budget.hpp"
 #include "app/serve/served_deployment.hpp"
+#include "app/watch/shared_gpus.hpp"
 #include "net/http/router.hpp"
 #include "runtime/shared_budget.hpp"
+#include "traffic/frontend/ticker.hpp"
 
 namespace dynaplan::app {
 
@@ -48,6 +50,7 @@ private:
     void ready(net::Reply) const;
     void metrics(net::Reply);
     void index(net::Reply) const;
+    void observe_gpus();
 
     boost::asio::io_context& io_;
     boost::asio::thread_pool& texts_;  // writes them beside the loop
@@ -60,6 +63,8 @@ private:
     net::Router health_;
     net::Router dashboard_;
     net::Router system_;
+    SharedGpus shared_gpus_;
+    traffic::Ticker gpu_ticker_;
 };
 
 }  // namespace dynaplan::app

@@ -31,6 +31,7 @@ net::HttpResponse status_response(const OperatorScope& scope, const net::HttpReq
     wire::JsonWriter w{response.body};
     w.begin_object().member("now", std::round(unix_now()));
     if (scope.write_process) scope.write_process(w);
+    if (scope.shared_gpus != nullptr && asks_for(request, "shared_gpus")) scope.shared_gpus->write(w);
     w.key("deployments").begin_array();
     for (ServedDeployment* deployment : scope.deployments()) {
         write_status(w.begin_object(), *deployment, asks_for(request, "history"));

@@ -19,6 +19,7 @@
 
 #include "app/serve/models_json.hpp"
 #include "app/serve/served_deployment.hpp"
+#include "app/watch/shared_gpus.hpp"
 #include "net/http/router.hpp"
 #include "wire/base/json_writer.hpp"
 
@@ -30,6 +31,7 @@ struct OperatorScope {
     std::function<std::vector<ServedDeployment*>()> deployments;
     std::function<void(wire::JsonWriter&)> write_process{};  // further members of the status; may be empty
     std::function<Unreached()> unreached{};                  // likewise
+    const SharedGpus* shared_gpus = nullptr;
 };
 
 // `add` must check the token of calls that change something.

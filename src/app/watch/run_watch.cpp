@@ -76,7 +76,8 @@ void RunWatch::append_event(const Event& event) {
 void RunWatch::append_effect(const Effect& effect) {
     parts_.onward.append_effect(effect);
     const bool tick = std::holds_alternative<DiagnosticsReport>(effect.body);
-    if (!tick && !std::holds_alternative<ScaleTo>(effect.body)) return;
+    const bool refuses = std::holds_alternative<ConfigRefused>(effect.body);
+    if (!tick && !refuses && !std::holds_alternative<ScaleTo>(effect.body)) return;
     if (tick) note_engines(effect.at);
     note_.passed.emplace_back(effect);
     if (tick) hand_over();

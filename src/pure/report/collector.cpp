@@ -190,7 +190,7 @@ void Collector::average_engines(TimePoint at) {
     PerRole<Sum> sums;
     for (const EngineCurves& engine : engines_.engines()) {
         const auto waiting = engine.prompt_tokens.at(at);
-        if (!waiting) continue;
+        if (!waiting || engine.replaced) continue;
         Sum& sum = sums[engine.role];
         sum.prompt_tokens += *waiting;
         sum.kv_tokens += engine.kv_tokens.at(at).value_or(0.0);

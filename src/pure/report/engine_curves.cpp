@@ -12,7 +12,7 @@ EngineCurves* EngineCurveTable::find(Role role, const std::string& worker_id, st
     KeyTable& table = tables_[role];
     const auto known = table.find(hash, [&](std::uint32_t i) {
         const EngineKey& key = engines_[i].engine;
-        return key.dp_rank == dp_rank && key.worker_id == worker_id;
+        return key.dp_rank == dp_rank && key.worker_id == worker_id && !engines_[i].replaced;
     });
     if (known) return &engines_[*known];
     if (engines_.size() >= detail_.engines_most) return nullptr;
@@ -25,8 +25,15 @@ EngineCurves* EngineCurveTable::find(Role role, const std::string& worker_id, st
 }
 
 void EngineCurveTable::take(const EngineJoined& e) {
-    if (EngineCurves* engine = find(e.role, e.engine.worker_id, e.engine.dp_rank))
-        engine->kv_capacity = e.capabilities.max_kv_tokens;
+    EngineCurves* engine = find(e.role, e.engine.worker_id, e.engine.dp_rank);
+    const std::optional<std::int64_t>& capacity = e.capabilities.max_kv_tokens;
+    if (engine == nullptr || !capacity) return;
+    // The earlier use of the cache stays a share of the earlier capacity.
+    if (engine->kv_capacity && engine->kv_capacity != capacity && engines_.size() < detail_.engines_most) {
+        engine->replaced = true;
+        engine = find(e.role, e.engine.worker_id, e.engine.dp_rank);
+    }
+    if (engine != nullptr) engine->kv_capacity = capacity;
 }
 
 void EngineCurveTable::take(const EngineLeft& e, TimePoint at) {

@@ -23,6 +23,7 @@ struct EngineCurves {
     Role role{};
     EngineKey engine;
     std::optional<std::int64_t> kv_capacity;  // tokens, its own card's
+    bool replaced = false;                    // by an engine of the same name with another capacity
     Curve prompt_tokens;                      // of prompts that wait
     Curve kv_tokens;                          // of requests that decode, or wait to go on doing so
 };

@@ -243,4 +243,21 @@ TEST_CASE("collector: engines have lines of their own, and their mean is of thos
     CHECK(c.kv_capacity(Role::decode) == 500'000);
 }
 
+TEST_CASE("collector: an engine that returns with another KV cache gets a line of its own") {
+    Collector c{RunSettings{}};
+    for (const auto& [at, capacity] : {std::pair{0.0, 1000}, {10.0, 1000}, {20.0, 400}}) {
+        EngineJoined card{Role::decode, {"a", 0}, {}};
+        card.capabilities.max_kv_tokens = capacity;
+        c.take(Event{at_seconds(at), card});
+        Fpm fpm;
+        fpm.worker_id = "a";
+        fpm.pass.scheduled.sum_decode_kv_tokens = capacity / 2;
+        c.take(Event{at_seconds(at + 1.0), FpmArrived{Role::decode, fpm}});
+    }
+    const std::vector<EngineCurves>& engines = c.engines().engines();
+    REQUIRE(engines.size() == 2);
+    CHECK((engines[0].kv_capacity == 1000 && engines[0].kv_tokens.highest() == 500.0));
+    CHECK((engines[1].kv_capacity == 400 && engines[1].kv_tokens.highest() == 200.0));
+}
+
 }  // namespace dynaplan::report

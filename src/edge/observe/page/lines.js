@@ -51,18 +51,22 @@ function sideBySide(traces) {
 }
 
 // The points of a line, as one list for each stretch without a gap.
-function stretchesOf(run, name) {
-  const line = run.line(name);
+function stretchesIn(run, line) {
   const found = [[]];
   (line ? line.v : []).forEach((value, i) => value === null ? found.push([]) : found.at(-1).push([run.time.x(line.t[i]), value]));
   return found;
 }
 
-// Shapes that shade the chart's whole height wherever a line has values.
-const shadedPeriods = (run, name) => stretchesOf(run, name).filter((points) => points.length).map((points) => ({
+const stretchesOf = (run, name) => stretchesIn(run, run.line(name));
+
+// A shape that shades the chart's whole height from the first point to the last.
+const shade = (points) => ({
   type: 'rect', layer: 'below', x0: points[0][0], x1: points.at(-1)[0], yref: 'paper', y0: 0, y1: 1,
   fillcolor: look.faint('warn', 0.18), line: {color: look.faint('warn', 0.18), width: 1},
-}));
+});
+
+// Wherever a line has values.
+const shadedPeriods = (run, name) => stretchesOf(run, name).filter((points) => points.length).map(shade);
 
 // What lies between two lines that are measured together: an outline for each stretch without a gap.
 function bandTrace(run, low, high, {label, color}) {

@@ -138,28 +138,31 @@ function overviewTiles({deployments, budget}) {
 }
 
 // As many layers as the style sheet has colors; the smallest models share the last one.
-function gpuLayers(deployments) {
-  if (deployments.length <= POOL_LAYERS) return deployments.map((row) => [row.name, [row]]);
-  const sorted = [...deployments].sort((a, b) => (b.gpus ?? 0) - (a.gpus ?? 0));
+function gpuLayers(models) {
+  if (models.length <= POOL_LAYERS) return models.map((model) => [model.name, [model]]);
+  const peak = (model) => Math.max(...model.gpus.map(([, gpus]) => gpus));
+  const sorted = [...models].sort((a, b) => peak(b) - peak(a));
   const small = sorted.slice(POOL_LAYERS - 1);
-  return [...sorted.slice(0, POOL_LAYERS - 1).map((row) => [row.name, [row]]), [`${small.length} other models`, small]];
+  return [...sorted.slice(0, POOL_LAYERS - 1).map((model) => [model.name, [model]]), [`${small.length} other models`, small]];
 }
 
-function drawSharedGpus({deployments, budget, now}) {
-  const lineOf = ({gpu_history: changes}) => ({t: [...changes.map(([t]) => t), now + 1], v: changes.map(([, gpus]) => gpus)});
-  const all = deployments.flatMap((row) => row.gpu_history.map(([t]) => t));
-  // A history that is full has lost its beginning.
-  const from = Math.max(now - 4 * 3600, Math.min(now, ...all), ...deployments.filter((row) => row.gpu_history_cut).map((row) => row.gpu_history[0][0]));
+function drawSharedGpus({shared_gpus: {from: complete, budget, models}, now}) {
+  const lineOf = ({gpus: changes}) => ({t: [...changes.map(([t]) => t), now + 1], v: changes.map(([, gpus]) => gpus)});
+  const all = models.flatMap((model) => model.gpus.map(([t]) => t));
+  const from = Math.max(complete, all.reduce((a, b) => Math.min(a, b), now));
   const changes = [...new Set([from, ...all.filter((t) => t > from && t < now), now])].sort((a, b) => a - b);
   const times = changes.filter((_, i) => (changes.length - 1 - i) % Math.ceil(changes.length / POOL_POINTS) === 0);
   const x = times.map((t) => plotTime(1000 * t));
-  const traces = gpuLayers(deployments).map(([name, rows], i) => {
+  const traces = gpuLayers(models).map(([name, rows], i) => {
     const lines = rows.map((row) => valuesAt(lineOf(row), times));
     return {type: 'scatter', mode: 'lines', stackgroup: 'gpus', name: plain(name), x, y: times.map((_, at) => sumOf(lines, (line) => line[at])),
             line: {color: look.color(`pool-${i}`), width: 0, shape: 'hv'}, fillcolor: look.faint(`pool-${i}`, 0.8)};
   });
-  if (budget !== null) {
-    traces.push({type: 'scatter', mode: 'lines', name: 'budget', x: [x[0], x.at(-1)], y: [budget, budget], line: {color: look.color('limit'), width: 1.5, dash: 'dash'}});
+  if (budget.some(([, gpus]) => gpus !== null)) {
+    // Each budget has a point at both ends, so that it is also drawn if no limit follows it.
+    const points = budget.flatMap(([t, gpus], i) => [t, budget[i + 1]?.[0] ?? now].map((end) => [Math.max(end, from), gpus]));
+    traces.push({type: 'scatter', mode: 'lines', name: 'budget', x: points.map(([t]) => plotTime(1000 * t)), y: points.map(([, gpus]) => gpus),
+                 line: {color: look.color('limit'), width: 1.5, dash: 'dash'}});
   }
   const layout = {...look.layout(230), hovermode: 'x unified', showlegend: true, uirevision: 'keep'};
   layout.xaxis.type = 'date';
@@ -183,7 +186,7 @@ class Overview {
 
   async poll() {
     if (!document.hidden) {
-      const status = await fetchJson('v1/status?history');
+      const status = await fetchJson('v1/status?shared_gpus');
       this.connected = status !== null;
       this.status = status ?? this.status;
       this.redraw();

@@ -103,7 +103,8 @@ const panels = [
   },
   {
     id: 'capacity', title: 'Capacity (estimated)', unit: 'requests/s',
-    about: 'The request rate that the ready replicas can serve, without headroom for bursts.',
+    about: (run) => 'The request rate that the ready replicas can serve, without headroom for bursts.' + (latePeriods(run).length ? ` ${LATE_BELOW_CAPACITY}` : ''),
+    layout: (run) => ({shapes: latePeriods(run).map(shade)}),
     unknown: 'Too few samples, or the classic policy ran without throughput scaling.',
     needs: 'capacity_rps',
     traces: (run) => [
@@ -174,6 +175,18 @@ const panels = [
 
 // Every request passes through each role, so one role's estimate is enough.
 const arrivals = (run, style) => run.trace('estimated_rps', {role: ROLES.find((role) => run.line('estimated_rps', role)), ...style});
+
+const LATE_BELOW_CAPACITY = 'In the shaded periods, an engine was estimated to miss a latency target. This also happens below the capacity: ' +
+  'the rate is a mean that trails a jump, and a queue stays on its engine until it is worked off.';
+
+// The times at which an estimate was above the target of that time, as lists of points.
+function latePeriods(run) {
+  const pairs = ['ttft', 'itl'].map((name) => [run.line(`estimated_${name}`), run.line(`target_${name}`)]).filter((lines) => lines.every(Boolean));
+  const times = [...new Set(pairs.flatMap(([estimate]) => estimate.t))].sort((a, b) => a - b);
+  const values = pairs.map((lines) => lines.map((line) => valuesAt(line, times)));
+  const late = times.map((_, i) => values.some(([estimate, target]) => target[i] > 0 && estimate[i] > target[i]) ? 1 : null);
+  return stretchesIn(run, {t: times, v: late}).filter((points) => points.length > 1);
+}
 
 // Such as " (estimated and measured)". Observed values are measured too, but only once per traffic window.
 function sourcesOf(run, name) {

@@ -20,21 +20,29 @@ const sumOf = (items, value) => items.reduce((sum, item) => sum + value(item), 0
 // Without the normal waits after a start.
 const longestHolds = (run) => run.holds().filter((row) => !row.warm_up).sort((a, b) => b.total_s - a.total_s);
 
+// A limit that changed in the run is given as its range, because the figure beside it covers the whole run.
+function limitText(run, name, last) {
+  const values = [last, ...run.line(name)?.v ?? []].filter((value) => value !== null);
+  if (!values.length) return '0';
+  const [least, most] = [Math.min(...values), Math.max(...values)].map((value) => number(value, 6));
+  return least === most ? most : `${least} to ${most}`;
+}
+
 function keyFigures(run) {
   const {totals} = run.data;
   const {target_ttft_ms: ttft, target_itl_ms: itl, gpu_budget: budget} = run.data.run;
   const seconds = run.time.length / 1000;
   const hours = totals.gpu_hours_decode === null ? null : sumOf(run.roles(), (role) => totals[`gpu_hours_${role}`]);
   const holds = longestHolds(run);
-  const targets = [run.roles().includes('prefill') || run.data.run.mode === 'agg' ? `TTFT ${number(ttft ?? 0)} ms` : '', run.roles().includes('decode') ? `ITL ${number(itl ?? 0)} ms` : ''];
+  const targets = [run.roles().includes('prefill') || run.data.run.mode === 'agg' ? `TTFT ${limitText(run, 'target_ttft', ttft)} ms` : '', run.roles().includes('decode') ? `ITL ${limitText(run, 'target_itl', itl)} ms` : ''];
   const share = (part, whole) => `${(100 * part / whole).toFixed(part === whole ? 0 : 1)}%`;
   return [
     ['Duration', duration(seconds), `${counted(totals.ticks, 'tick')}, ${counted(totals.reports, run.data.run.scraped ? 'scrape' : 'FPM')}`],
     ['GPU-hours', hours === null ? 'No data' : number(hours, 4),
-     hours === null ? 'GPUs per replica unknown' : `peak ${counted(totals.gpus_most, 'GPU')}` + (budget === null ? '' : `, ${budgetName(run)} ${budget}`)],
+     hours === null ? 'GPUs per replica unknown' : `peak ${counted(totals.gpus_most, 'GPU')}` + (budget === null ? '' : `, ${budgetName(run)} ${limitText(run, 'gpu_budget', budget)}`)],
     ...costFigures(run),
     ...(totals.measured_requests > 0 ? [['SLO attainment (measured)', percentText(totals.measured_met / totals.measured_requests),
-                                         `share of requests; target ${run.data.run.slo_attainment}%`]] : []),
+                                         `share of requests; target ${limitText(run, 'target_attainment', run.data.run.slo_attainment)}%`]] : []),
     ...(totals.attainment_unknown_s > 0 ? [['SLO attainment', 'Unknown', `for ${duration(totals.attainment_unknown_s)}: engines capped by a router`, 'warn']] : []),
     ['Time within targets (estimated)', totals.estimated_s > 0 ? share(totals.within_s, totals.estimated_s) : 'No data',
      ttft === null && itl === null ? 'no targets are set' : `${targets.filter(Boolean).join(', ')}; covers ${share(totals.estimated_s, Math.max(seconds, 1e-3))} of the run`],
