@@ -849,11 +849,42 @@ components:
               cost: {type: number, nullable: true}
               attainment: {type: number, nullable: true}
         attainment_setting: {type: number, nullable: true, description: From 0 to 1.}
-        reliable: {type: boolean, description: Of the saving. False with any of the first four marks.}
+        reliable: {type: boolean, description: Of the comparisons with the fixed fleet and the HPA. False with any of the first four marks.}
         advice_reliable: {type: boolean}
         marks:
           type: array
           items: {type: string, enum: [below_setting, attainment_unknown, too_short, coarse, advice_below_setting, advice_too_short, advisory, paused]}
+        baseline_hours: {type: number, nullable: true, description: The time of the baseline_ and real_ amounts. These keys are null before a day. The total sums the other rows.}
+        baseline_gpu_hours: {type: number, nullable: true}
+        baseline_gpu_hours_low: {type: number, nullable: true, description: Below baseline_gpu_hours_high if the baseline is a range.}
+        baseline_gpu_hours_high: {type: number, nullable: true}
+        real_gpu_hours: {type: number, nullable: true}
+        saved_gpu_hours_over_baseline: {type: number, nullable: true, description: The baseline less the real fleet.}
+        saved_gpu_hours_over_baseline_ratio: {type: number, nullable: true, description: "null also if the baseline is almost nothing, or less than half the real fleet."}
+        baseline_cost: {type: number, nullable: true, description: Like real_cost it leaves out prepaid GPUs.}
+        baseline_cost_low: {type: number, nullable: true}
+        baseline_cost_high: {type: number, nullable: true}
+        real_cost: {type: number, nullable: true}
+        saved_cost_over_baseline: {type: number, nullable: true}
+        saved_cost_over_baseline_ratio: {type: number, nullable: true}
+        baseline_attainment: {type: number, nullable: true}
+        real_attainment: {type: number, nullable: true, description: Of all the time that the planner scaled.}
+        over_best_hpa_ratio: {type: number, nullable: true, description: The GPU-hours beyond those of the HPA that is tuned in hindsight.}
+        saving_reliable: {type: boolean, description: Like reliable. In the total it is of the rows that have a saving.}
+        baseline_source: {type: string, enum: [stated, before, smallest_fixed, none]}
+        baseline_name: {type: string}
+        baseline_settings:
+          type: object
+          description: By role. A fixed count has only replicas. An HPA has a minimum and a maximum if they are known.
+          additionalProperties:
+            type: object
+            properties: {replicas: {type: number}, utilization: {type: number}, window_s: {type: number}, minimum: {type: number}, maximum: {type: number}}
+        baseline_marks:
+          type: array
+          items:
+            type: string
+            enum: [seen_too_briefly, no_rule_fits, roles_changed, limits_unknown, load_revised, misses_setting, sized_for_served, shortage_left_out]
+        baseline_notes: {type: array, description: The baseline's marks as sentences., items: {type: string}}
         notes: {type: array, description: The marks as sentences., items: {type: string}}
         warnings: {type: array, items: {type: string}}
         gaps: {type: array, description: Runs of whole hours without data., items: {type: object, properties: {from: {type: string}, to: {type: string}}}}
@@ -910,6 +941,7 @@ components:
         baseline: {type: string}
         deployments: {type: array, items: {$ref: '#/components/schemas/UsageRow'}}
         total: {$ref: '#/components/schemas/UsageRow'}
+        yardstick: {type: string, description: A sentence on the total's over_best_hpa_ratio. Can be empty.}
     Error:
       type: object
       additionalProperties: false

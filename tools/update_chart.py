@@ -86,9 +86,9 @@ def runtime_names(properties: Schema, prefix: str = "") -> list[str]:
 
 
 def runtime_settings() -> str:
-    """What a reload applies. The schema does not mark prices, schedules and the fields of pools."""
+    """What a reload applies. The schema does not mark prices, the baseline, schedules and the fields of pools."""
     properties = json.loads((ROOT / "proto/config.schema.json").read_text())["properties"]
-    return json.dumps({"settings": [*runtime_names(properties), "price", "prefill_price", "schedules"],
+    return json.dumps({"settings": [*runtime_names(properties), "price", "prefill_price", "baseline", "schedules"],
                        "pools": ["price", "min_replicas", "max_replicas"]}, indent=1) + "\n"
 
 

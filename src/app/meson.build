@@ -13,7 +13,7 @@ app_config_src = files(
 )
 app_config_units = custom_target(command: unify, output: units.format('app_config').split(),
   input: app_config_src)
-app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, wire_dep, schedule_dep, json_dep, yaml_dep])
+app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, wire_dep, schedule_dep, usage_dep, json_dep, yaml_dep])
 app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep, wire_dep, schedule_dep, budget_dep.partial_dependency(links: true)])
 
 app_models_units = custom_target(command: unify, output: units.format('app_models').split(),
@@ -37,7 +37,7 @@ app_serve_src = files(
   'watch/pool_metrics.cpp', 'watch/quota_metrics.cpp', 'watch/shared_gpus.cpp', 'watch/usage_metrics.cpp',
   'retention/removed_models.cpp', 'retention/report_files.cpp',
   'usage/decision_notes.cpp', 'usage/history_json.cpp',
-  'usage/ledger_file.cpp', 'usage/stored_usage.cpp', 'usage/usage_meter.cpp', 'usage/usage_rates.cpp',
+  'usage/baseline_slot.cpp', 'usage/ledger_file.cpp', 'usage/stored_usage.cpp', 'usage/usage_meter.cpp', 'usage/usage_rates.cpp',
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp',
   'serve/label_watch.cpp', 'serve/model_check.cpp', 'serve/model_reader.cpp', 'serve/model_reconciler.cpp', 'serve/model_steps.cpp',

@@ -45,8 +45,8 @@ def main(dynaplan: pathlib.Path) -> None:
             def load_page() -> None:
                 browser.call("Page.navigate", url="about:blank")
                 browser.visit(planner.url + "/")
-                browser.until(f"document.querySelectorAll('#models tbody tr, #usage tbody tr').length === {2 * DEPLOYMENTS + 1}")
-            report("the root page, until both tables are filled", load_page)
+                browser.until(f"document.querySelectorAll('#models tbody tr, #usage tbody tr').length === {3 * DEPLOYMENTS + 2}")
+            report("the root page, until its tables are filled", load_page)
 
 
 if __name__ == "__main__":

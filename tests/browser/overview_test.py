@@ -30,8 +30,8 @@ class Overview(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def test_all_models_on_a_desktop_and_a_phone(self) -> None:
-        hour = ledger_records.this_hour() - 30
-        for name, fleets in (("chat", ((2, 1.5), (8, 7.5))), ("code", ((4, 1), (4, 1)))):
+        hour = ledger_records.this_hour() - 60
+        for name, fleets in (("chat", 12 * ((2, 1.5), (8, 7.5))), ("code", ((4, 1), (4, 1)))):
             ledger_records.write(self.folder / "journal" / f"{name}.ledger",
                                  {hour + i: ledger_records.record(hour + i, *fleet) for i, fleet in enumerate(fleets)})
         settings = QUICK | {"price": 2, "max_gpu_budget": 8, "min_endpoint": 2}
@@ -48,11 +48,12 @@ class Overview(unittest.TestCase):
                 self.assertEqual(layers, [["chat", "gpus", 2], ["code", "gpus", 2], ["budget", None, 8]])
                 titles = browser.ask("['xtitle', 'ytitle'].map((axis) => document.querySelector(`#shared-gpus .${axis}`)?.textContent)")
                 self.assertEqual(titles, [None, "GPUs"])
-                chat, code, total = browser.until(rows("usage"))
-                self.assertRegex(" | ".join((chat[6], code[8], total[0])), r"^32\S* at 100% \| Loss of 8\S* \(\d+%\) \* \| Total$")
-                self.assertIn("chat, code: less than a day is too short", browser.text("#usage"))
+                chat, code, total = browser.until(rows("usage"))[3:]
+                self.assertRegex(" | ".join(chat), r"^chat \| smallest fleet: fixed 8 \| 24 \| 192 at 100% \| 120 at 99\S* \| 72\S* \(3\d%\) \* \| 384 ")
+                self.assertEqual((code, total[2:]), (["code", "smallest fixed fleet", *7 * "–"], chat[2:]))
+                self.assertIn("code: less than a day is too short", browser.text("#usage"))
                 self.assertEqual(browser.ask("document.querySelectorAll('#usage [data-level=good]').length"), 0)
-                self.assertIn("smallest fixed fleet", browser.text("#usage"))
+                self.assertIn("best possible HPA", browser.text("#usage"))
                 self.assertLessEqual(browser.ask("Math.max(document.documentElement.scrollWidth,"
                                                  " ...[...document.querySelectorAll('.table')].map((table) => table.scrollWidth))"), width)
                 browser.picture(PICTURES / picture, whole_page=True)
@@ -61,7 +62,7 @@ class Overview(unittest.TestCase):
             browser.visit(planner.url + "/deployments/code/")
             browser.until("document.body.innerText", lambda text: "deployment code" in text and "Scaling is paused by an operator" in text)
             browser.visit(planner.url + "/")
-            browser.until(rows("usage"), lambda found: len(found) == 3)
+            browser.until(rows("usage"), lambda found: len(found) == 6)
             browser.ask("{const period = document.getElementById('period'); period.value = '24h'; period.onchange();}")
             browser.until(rows("usage"), lambda found: float(found[0][1]) < 1)
             models.write("<b>: [")
@@ -71,7 +72,7 @@ class Overview(unittest.TestCase):
             browser.until("document.getElementById('now').dataset.state === 'disconnected'")
             subprocess.run([DYNAPLAN, "report", "journal"], cwd=self.folder, check=True, capture_output=True)
             browser.open(self.folder / "report.html")
-            self.assertEqual([row[0] for row in browser.until(rows("usage"))], ["chat", "code", "Total"])
+            self.assertEqual([row[0] for row in browser.until(rows("usage"))], 2 * ["chat", "code", "Total"])
 
     def test_a_removed_model_keeps_a_row(self) -> None:
         models = self.enterContext(Models(DYNAPLAN, self.folder, {"chat": 10, "code": 3}, QUICK, replicas=2))

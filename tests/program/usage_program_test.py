@@ -51,7 +51,8 @@ class Live(UsageCase):
         self.assertAlmostEqual(after["cost"], 3600 * after["gpu_hours"])
         self.assertGreater(after["attainment"], 0.95)
         # The baselines have the minimum too.
-        self.assertRegex(models.run("usage").stdout, r"chat .* at 100% +0 \*\nThe baselines are .*\nchat: less than a day is too short")
+        self.assertAlmostEqual(after["saved_gpu_hours"], 0, delta=1e-4)
+        self.assertRegex(models.run("usage").stdout, r"chat +smallest fixed fleet( +-){4}\n\nThe saving is .*\nchat: less than a day is too short")
 
         models.configure({"price": 0})
         until(lambda: models.rows()["chat"]["cost_per_hour"] == 0, "the new price applies")
@@ -143,8 +144,10 @@ class Stored(UsageCase):
         ledger_records.write(self.folder / "journal" / "code.ledger", {hour: record(hour, 4, 1)})
         done = self.offline("usage", "--journal", "journal", "--last", "1d")
         self.assertRegex(done.stderr, "chat: .*no data for 1 hour, because the file is damaged.*\n.*1 hour that a newer version")
-        for line in (r"chat +2 +8 +16 +2.22 +72000 +99% +24 at 100% +16 at 100% +0 \*", r"code .* 2 at 100% +loss of 6 \(300%\) \*",
-                     r"total +- +12 +24 .* 26 at 100% +18 at 100% +loss of 6 \(33%\) \*", "chat, code: some hours have no load history",
+        answer = json.loads(self.offline("usage", "--journal", "journal", "--last", "1d", "--json").stdout)
+        self.assertEqual([[round(row[key], 3) for key in ("fixed_cost", "hpa_cost", "saved_cost_over_hpa")]
+                          for row in (*answer["deployments"], answer["total"])], [[24, 16, 0], [2, 2, -6], [26, 18, -6]])
+        for line in (r"chat +2 +8 +16 +2.22 +72000 +99%\n", r"total +- +12 +24 ", "chat, code: some hours have no load history",
                      r"chat: no data from \S+ to \S+, \S+ to \S+\."):
             self.assertRegex(done.stdout, line)
         rows = list(csv.DictReader(io.StringIO(self.offline("usage", "chat", "--journal", "journal", "--hourly", "--csv").stdout)))
@@ -170,7 +173,9 @@ class Stored(UsageCase):
                          (None, 48, ["advice_below_setting", "advisory"]))
         self.assertAlmostEqual(code["advised_gpu_hours"] / 48, 5.1, delta=0.2)
         self.assertRegex(self.offline("usage", "--journal", "journal").stdout,
-                         r"WITH DYNAPLAN\nchat .* loss of [\d.]+ \(\d+%\) +-\ncode .* - +- +- +4\d\d at 9[\d.]+% \*\n")
+                         r"WITH DYNAPLAN\nchat .* -\ncode .* 4\d\d at 9[\d.]+% \*\n(.*\n){3}"
+                         r"chat +smallest fleet: fixed 8 +48 +384 at [\d.]+% +288 at 99% +96 \(25%\) +768 +576 +192 \(25%\)\ncode +none( +-){7}\n"
+                         r"total +- +48 +384 .* 192 \(25%\)\n\n.*\nThe real GPU-hours are within \d+% of")
 
     def test_what_if(self) -> None:
         self.write_days("chat", lambda load: load + 1.5)
@@ -203,6 +208,80 @@ class Stored(UsageCase):
         for words, code, message in ((["--journal", "absent"], 1, "absent: has no ledger"), (["--last", "week"], 2, "such as 12h or 7d"),
                                      (["x", "--journal", "journal"], 1, "choose one of: chat"), (["--hourly"], 2, "needs --csv")):
             self.assertIn(message, self.offline("usage", *words, code=code).stderr)
+
+
+class Saving(UsageCase):
+    def write_takeover(self, name: str) -> None:
+        """What release 0.5.0 stored of two days of advice to 12 replicas, and of two days of scaling."""
+        hours, blocks = {}, {}
+        for hour in range(this_hour() - 96, this_hour()):
+            advised, load = hour < this_hour() - 48, 1.5 if hour // 12 % 2 else 7.5
+            replicas = 12 if advised else load + 1.5
+            hours[hour] = record(hour, replicas, load, levels=0 if advised else 1)
+            blocks |= {12 * hour + i: ledger_records.block(12 * hour + i, replicas, load, int(advised)) for i in range(12)}
+        ledger_records.write(self.folder / "journal" / f"{name}.ledger", hours)
+        ledger_records.write(self.folder / "journal" / f"{name}.load", blocks, ledger_records.BLOCKS)
+
+    def stored_row(self) -> dict:
+        (row,) = csv.DictReader(io.StringIO(self.offline("usage", "chat", "--journal", "journal", "--csv").stdout))
+        return row
+
+    def test_what_ran_before_is_found_after_an_upgrade_and_outlives_the_load_history(self) -> None:
+        self.write_takeover("chat")
+        self.assertRegex(self.offline("usage", "--journal", "journal").stdout,
+                         r"chat +as before: fixed 12 +48 +576 at 99% +288 at 99% +288 \(50%\) +1152 +576 +576 \(50%\)\n")
+        models = self.models({"chat": 3}, {"price": 2})
+        planner = models.serve()
+        saved = 'dynaplan_saved_gpu_hours{deployment="chat",baseline="before"}'
+        until(lambda: saved in planner.call("GET", "/metrics")[1], "the metrics have the saving")
+        self.assertAlmostEqual(planner.metric(saved), 6 * 24, delta=3)
+        self.assertEqual(planner.stop(), 0)
+        (self.folder / "journal" / "chat.load").unlink()
+        row = self.stored_row()
+        self.assertEqual((row["baseline_source"], row["baseline_name"]), ("before", "as before: fixed 12"))
+        self.assertAlmostEqual(float(row["saved_cost_over_baseline"]), 576, delta=1)
+
+    def test_a_stated_baseline_applies_on_a_reload_and_is_stored(self) -> None:
+        self.write_takeover("chat")
+        models = self.models({"chat": 3}, {"baseline": "fixed 20"})
+        planner = models.serve()
+        for setting, name in (("fixed 20", "as stated: fixed 20"), (None, "as before: fixed 12"), ("hpa 50% min 2", "as stated: HPA 50%")):
+            models.configure({"baseline": setting})
+            until(lambda name=name: name in models.run("usage").stdout and self.stored_row()["baseline_name"] == name, name)
+        self.assertNotIn("restarting", planner.err.text)
+        models.configure({"baseline": "hpa 0.7"})
+        planner.err.until("baseline: the utilization must be from 1% to 100%")
+
+    def test_a_removed_model_stays_in_the_total(self) -> None:
+        self.write_takeover("code")
+        models = self.models({"chat": 3, "code": 3}, {"price": 2})
+        planner = models.serve()
+        before = self.wait_seconds(models, 96 * 3600 + 2)
+        config = json.loads(models.config.read_text())
+        models.write(json.dumps(config | {"deployments": config["deployments"][:1]}))
+        until(lambda: "code: this planner does not run the model now" in models.run("usage").stdout, "the model is removed")
+        after = self.total(models)
+        self.assertGreaterEqual(after["cost"], before["cost"])
+        self.assertAlmostEqual(after["saved_cost_over_baseline"], 576, delta=1)
+        self.assertEqual([row["name"] for row in planner.call("GET", "/deployments/chat/v1/usage")[1]["deployments"]], ["chat"])
+
+    def test_a_record_that_cannot_be_read_is_named(self) -> None:
+        self.write_takeover("chat")
+        stored = ledger_records.baselines((0, 300, 10, 10))
+        for data, name, warning in ((stored, "fixed 10", "^$"), (stored[:100] + b"x", "fixed 12", "baseline is ignored.*damaged"),
+                                    (ledger_records.baselines((0, 300, 10, 10), version=2), "fixed 12", "baseline is ignored.*newer version")):
+            ledger_records.write_baselines(self.folder / "journal" / "chat.ledger", data)
+            done = self.offline("usage", "--journal", "journal")
+            self.assertIn(f"as before: {name} ", done.stdout)
+            self.assertRegex(done.stderr, warning)
+
+    def test_advice_after_earlier_scaling_is_not_what_ran_before(self) -> None:
+        self.write_takeover("chat")
+        with (self.folder / "journal" / "chat.ledger").open("r+b") as ledger:
+            for hour in range(this_hour() - 1000, this_hour() - 998):
+                ledger.seek(hour % ledger_records.RECORDS * ledger_records.RECORD)
+                ledger.write(record(hour, 2, 1.5))
+        self.assertEqual(self.stored_row()["baseline_source"], "smallest_fixed")
 
 
 if __name__ == "__main__":

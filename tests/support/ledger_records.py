@@ -17,7 +17,7 @@ def record(hour: int, replicas: float, need: float, price: float = 2.0, version:
     """A whole hour of decode replicas with one GPU each, at 10 requests/s of 100 tokens, 99% of them in time."""
     totals = (3600, 3600 * replicas, 3600 * need, 3600, price * replicas, 36_000, 36_000, 35_640, 3_600_000)
     body = struct.pack("<4sHBBId9d3d3d", b"DPLG", version, 0, levels, hour, 3600 * (hour + 1), *totals, 0, 0, 0,
-                       3600 * max(0, need - replicas), 3600, price) + levels * struct.pack("<2f", need, 3600 / levels)
+                       3600 * max(0, need - replicas), 3600, price) + levels * struct.pack("<2f", need, 3600 / max(levels, 1))
     body = body.ljust(RECORD - 4, b"\0")
     return body + struct.pack("<I", zlib.crc32(body))
 
@@ -40,6 +40,21 @@ def decisions(index: int, number: int, before: int, after: int, detail: str = ""
     body = struct.pack("<4sH3IB", b"DPDH", version, index, 1, dropped, 1) + b"".join(map(varint, fields)) + detail.encode()
     body = body.ljust(RECORD - 4, b"\0")
     return body + struct.pack("<I", zlib.crc32(body))
+
+
+def baselines(earlier: tuple | None = None, stated: tuple | None = None, version: int = 1) -> bytes:
+    """A fleet is the utilization, the window, and the fewest and the most decode replicas, which are its limits."""
+    def fleet(rule: tuple | None) -> bytes:
+        return bytes(44) + (struct.pack("<4B5d", 1, 1, 1, 0, *rule, 0) if rule else bytes(44))
+    body = struct.pack("<4sHBd", b"DPBL", version, earlier is not None, 86_400 if earlier else 0) + fleet(earlier) + fleet(stated)
+    body = body.ljust(RECORD - 4, b"\0")
+    return body + struct.pack("<I", zlib.crc32(body))
+
+
+def write_baselines(ledger: pathlib.Path, data: bytes) -> None:
+    with ledger.open("r+b") as file:
+        file.seek(RECORDS * RECORD)
+        file.write(data)
 
 
 def write(path: pathlib.Path, records: dict[int, bytes], ring: int = RECORDS) -> None:

@@ -54,6 +54,11 @@ std::vector<AppField> deployment_rows() {
                                               "Overrides price for prefill replicas."),
         row<&C::price, &PriceConfig::prepaid>(
             "", "prepaid", {}, "The GPUs are paid for anyway, so freeing them saves no money."),
+        row<&C::price, &PriceConfig::baseline>(
+            "", "baseline", {},
+            "The fleet that the saving is against, such as `fixed 8` or `hpa 70% window 10m min 2`. null: "
+            "the "
+            "one that ran before, or else the smallest fixed fleet. A reload applies it."),
         row<&C::gpu_type>("", "gpu_type", {},
                           "Type of the GPUs, for gpu_budgets. null: as the pods select or claim it."),
         row<&C::prefill_gpu_type>("", "prefill_gpu_type", {}, "Overrides gpu_type for prefill replicas."),

@@ -18,6 +18,7 @@
 #include "app/config/config_workloads.hpp"
 #include "core/algorithm_choice.hpp"
 #include "core/fields/duration.hpp"
+#include "usage/baseline.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -296,6 +297,14 @@ private:
         }
         check_scrape_settings(c, has_traffic_source(), gathered_);
         check_http();
+        check_baseline();
+    }
+
+    void check_baseline() {
+        const std::optional<std::string>& text = out_.config.price.baseline;
+        if (!text) return;
+        if (const auto stated = usage::parse_baseline(*text, out_.config.planner.mode); !stated)
+            problem("baseline", stated.error().message);
     }
 
     void check_http() {

@@ -51,8 +51,9 @@ ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig&
                                  before.origins.contains(path) == after.origins.contains(path);
         if (derived || (same_origin && field.get(was) == field.get(now))) continue;
         auto& other = of_process(path) ? changed.of_process : changed.of_deployment;
-        (path == "price" || path == "prefill_price" || path == "prepaid" ? changed.while_running : other)
-            .push_back(path);
+        const bool of_usage =
+            path == "price" || path == "prefill_price" || path == "prepaid" || path == "baseline";
+        (of_usage ? changed.while_running : other).push_back(path);
     }
     for (const ListField& field : list_fields()) {
         if (field.is_pools ? was.pools == now.pools : list_text(field, was) == list_text(field, now))

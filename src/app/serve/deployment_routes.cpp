@@ -34,7 +34,8 @@ void write_missing(wire::JsonWriter& w, const runtime::Service& service) {
 }  // namespace
 
 DeploymentRoutes::DeploymentRoutes(const ServedDeployment::Parts& parts, Deployments& deployments,
-                                   ServeBudget& budget, const ModelTable& models)
+                                   ServeBudget& budget, const ModelTable& models,
+                                   const std::optional<std::string>& journal_dir)
     : io_{parts.io},
       texts_{parts.texts},
       deployments_{deployments},
@@ -52,7 +53,7 @@ DeploymentRoutes::DeploymentRoutes(const ServedDeployment::Parts& parts, Deploym
     add_health(all_);
     add_health(health_);
     add_budgets(budget, parts.access);
-    add_operators(parts);
+    add_operators(parts, journal_dir);
     for (const char* method : {"GET", "PATCH"}) {
         system_.add(method, "/engine/planner/config", [](HttpRequest, const RouteParameters&, Reply reply) {
             reply.answer(net::error_response(
@@ -75,7 +76,8 @@ void DeploymentRoutes::add_budgets(ServeBudget& budget, const net::Access& acces
              });
 }
 
-void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts) {
+void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts,
+                                     const std::optional<std::string>& journal_dir) {
     const auto add = [this, &access = parts.access](const std::string& method, std::string_view path,
                                                     const net::Router::Handler& handler) {
         if (!net::is_mutating(method)) dashboard_.add(method, path, handler);
@@ -101,7 +103,7 @@ void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts) {
         write_teams(w, deployments_, seats_);
     };
     add_operator_routes(add, {io_, parts.ledgers, running, write_process,
-                              [this] { return unreached_models(models_); }, &shared_gpus_});
+                              [this] { return unreached_models(models_); }, &shared_gpus_, journal_dir});
 }
 
 void DeploymentRoutes::observe_gpus() {

@@ -34,7 +34,8 @@ class DeploymentRoutes {
 public:
     using Deployments = std::vector<std::unique_ptr<ServedDeployment>>;
     // Everything must outlive this object.
-    DeploymentRoutes(const ServedDeployment::Parts&, Deployments&, ServeBudget&, const ModelTable&);
+    DeploymentRoutes(const ServedDeployment::Parts&, Deployments&, ServeBudget&, const ModelTable&,
+                     const std::optional<std::string>& journal_dir);
 
     [[nodiscard]] LiveHttp::Handles handles();
 
@@ -43,7 +44,7 @@ private:
     // Hands on what is a deployment's own, else asks the root's routes.
     void route(const net::Router& root, Api, net::HttpRequest, net::Reply);
     void add_health(net::Router&);
-    void add_operators(const ServedDeployment::Parts&);
+    void add_operators(const ServedDeployment::Parts&, const std::optional<std::string>& journal_dir);
     [[nodiscard]] std::vector<std::string> names() const;
     void add_budgets(ServeBudget&, const net::Access&);
     void list(net::Reply) const;

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cmath>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include <boost/asio/post.hpp>
@@ -11,6 +12,7 @@
 
 #include "app/serve/status_json.hpp"
 #include "app/usage/history_json.hpp"
+#include "app/usage/stored_usage.hpp"
 #include "core/text.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/base/json_nearest.hpp"
@@ -108,6 +110,18 @@ void answer_history(const OperatorScope& scope, const std::shared_ptr<int>& wait
     });
 }
 
+std::string usage_json(const NamedLedgers& ledgers, const std::optional<std::string>& journal_dir,
+                       const usage::Period& period) {
+    usage::UsageJson json{period};
+    std::set<std::string> running;
+    for (const auto& [name, ledger] : ledgers) {
+        json.add(name, ledger->read(period));
+        running.insert(name);
+    }
+    if (journal_dir) add_stopped_deployments(json, *journal_dir, running, period);
+    return json.finish();
+}
+
 void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waiting,
                   const net::HttpRequest& request, net::Reply reply) {
     constexpr std::int64_t most_rows = 100'000;
@@ -130,11 +144,10 @@ void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waitin
             net::error_response(net::http_status::unprocessable,
                                 "that is more than 100,000 hours; name a deployment, or shorten the period"));
     }
-    answer_from_ledgers(scope, waiting, std::move(reply), [period](const NamedLedgers& ledgers) {
-        usage::UsageJson json{period};
-        for (const auto& [name, ledger] : ledgers) json.add(name, ledger->read(period));
-        return json.finish();
-    });
+    answer_from_ledgers(scope, waiting, std::move(reply),
+                        [period, folder = scope.journal_dir](const NamedLedgers& ledgers) {
+                            return usage_json(ledgers, folder, period);
+                        });
 }
 
 // `replicas` counts decode replicas, unless the mode has none.

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,7 @@ struct OperatorScope {
     std::function<void(wire::JsonWriter&)> write_process{};  // further members of the status; may be empty
     std::function<Unreached()> unreached{};                  // likewise
     const SharedGpus* shared_gpus = nullptr;
+    std::optional<std::string> journal_dir{};  // of all deployments; it has the ledgers of removed ones too
 };
 
 // `add` must check the token of calls that change something.

@@ -216,7 +216,9 @@ private:
         if (loaded_.several()) {
             budget_.emplace(io_, deployments_);
             if (auto opened = budget_->open(loaded_); !opened) return opened;
-            routes_.emplace(parts(), deployments_, *budget_, models_);
+            const std::optional<DeploymentShare>& share = first().share;
+            routes_.emplace(parts(), deployments_, *budget_, models_,
+                            share ? share->journal_dir : std::nullopt);
             handles = routes_->handles();
         } else {
             runtime::Api* const api = &deployments_.front()->api();

@@ -109,6 +109,7 @@ Result<void> ServedDeployment::open(RestoredPlanner restored, const GraphFacts& 
     };
     meter_.emplace(config_.journal.dir ? std::optional{ledger_path_of(*config_.journal.dir)} : std::nullopt,
                    UsageMeter::Parts{to_disk, poster(), log});
+    meter_->state_baseline(config_.price.baseline, config_.planner.mode);
     return open_api();
 }
 
@@ -360,6 +361,8 @@ Result<void> ServedDeployment::reload(LoadedConfig loaded) {
     // Where a budget is shared, this is what the deployment has of it now.
     if (loaded.share) loaded.config.planner.max_gpu_budget = before.max_gpu_budget;
     Result<void> taken = reconfigure(loaded.config.planner);
+    if (taken && loaded.config.price.baseline != config_.price.baseline)
+        meter_->state_baseline(loaded.config.price.baseline, config_.planner.mode);
     if (taken) loaded_.config.price = loaded.config.price;
     if (taken) loaded_.share = loaded.share;
     set_schedules(loaded.config.schedules);

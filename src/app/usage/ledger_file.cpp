@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backtest/history_record.hpp"
+#include "usage/earlier_fleet.hpp"
 #include "usage/ledger_record.hpp"
 
 namespace dynaplan::app {
@@ -53,7 +54,48 @@ std::string ledger_path_of(const std::string& journal_dir) {
 LedgerFile::LedgerFile(const std::optional<std::string>& path)
     : hours_{path, ledger_format},
       history_{path_beside(path, ".load"), history_format},
-      decisions_{path_beside(path, ".decided"), decisions_format} {}
+      decisions_{path_beside(path, ".decided"), decisions_format},
+      slot_{path} {}
+
+void LedgerFile::state_baseline(const usage::Baseline& stated) {
+    stated_ = stated;
+    baselines_kept_at_.reset();
+}
+
+std::optional<usage::EarlierFleet> LedgerFile::find_earlier_fleet(double until) const {
+    std::vector<std::string> unheard;  // a period that has these hours gets their warnings
+    const std::int64_t last = usage::hour_of(until);
+    const std::int64_t first =
+        std::max<std::int64_t>(0, last - history_format.records / history_format.per_hour);
+    usage::Hours hours = hours_.read(first, last, "", unheard);
+    const std::optional<std::int64_t> takeover = usage::takeover_hour(hours);
+    if (!takeover) return std::nullopt;
+    hours.erase(hours.upper_bound(*takeover), hours.end());
+    const usage::TimeRange range{static_cast<double>(hours.begin()->first) * usage::hour_s,
+                                 static_cast<double>(*takeover + 1) * usage::hour_s};
+    const usage::EarlierFleet fleet = usage::earlier_fleet_of(std::move(hours), read_load(range, unheard));
+    // The ledger is longer than the load history, and can show that the planner had scaled before.
+    const bool is_first =
+        fleet.seconds <= 0.0 || !usage::takeover_hour(hours_.read(0, first - 1, "", unheard));
+    return is_first ? fleet : usage::EarlierFleet{};
+}
+
+void LedgerFile::complete(usage::KnownBaselines& known, std::optional<double> until) const {
+    if (!known.earlier) known.earlier = earlier_;
+    if (!known.earlier && until) known.earlier = find_earlier_fleet(*until);
+    known.stated = stated_.value_or(known.stated);
+}
+
+std::string LedgerFile::keep_baselines(const usage::Sample& last) {
+    constexpr double interval_s = 300.0;
+    if (baselines_kept_at_ && std::abs(last.to - *baselines_kept_at_) < interval_s) return {};
+    std::string trouble = slot_.update([&](usage::KnownBaselines& known) {
+        complete(known, last.to);
+        earlier_ = known.earlier;
+    });
+    if (trouble.empty()) baselines_kept_at_ = last.to;
+    return trouble;
+}
 
 std::string LedgerFile::add_decisions(std::span<const usage::PastDecision> decisions) {
     if (decisions.empty() && !decisions_.has_unwritten()) return {};
@@ -83,12 +125,12 @@ std::string LedgerFile::add(std::span<const usage::Sample> samples,
         }
     });
     const std::string of_decisions = add_decisions(decisions);
-    const std::string& trouble = !of_hours.empty()     ? of_hours
-                                 : !of_history.empty() ? of_history
-                                                       : of_decisions;
-    return trouble.empty()
-               ? ""
-               : trouble + "; new hours stay in memory until it can be written, and a restart loses them";
+    const std::string of_baselines = samples.empty() ? "" : keep_baselines(samples.back());
+    for (const std::string& trouble : {of_hours, of_history, of_decisions, of_baselines}) {
+        if (!trouble.empty())
+            return trouble + "; new hours stay in memory until it can be written, and a restart loses them";
+    }
+    return {};
 }
 
 usage::Excerpt LedgerFile::read(const usage::Period& period) const {
@@ -98,6 +140,11 @@ usage::Excerpt LedgerFile::read(const usage::Period& period) const {
     excerpt.hours = hours_.read(period.first_hour, period.last_hour(), "no data for", excerpt.warnings);
     excerpt.history =
         read_load({static_cast<double>(period.first_hour) * usage::hour_s, period.end}, excerpt.warnings);
+    excerpt.baselines = slot_.read(excerpt.warnings);
+    const bool scaled = std::ranges::any_of(excerpt.hours, [](const auto& entry) {
+        return !entry.second.role.prefill.need.empty() || !entry.second.role.decode.need.empty();
+    });
+    complete(excerpt.baselines, scaled ? std::optional{period.end} : std::nullopt);
     return excerpt;
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "app/usage/baseline_slot.hpp"
 #include "app/usage/record_ring.hpp"
 #include "usage/decision_history.hpp"
 #include "usage/summary_json.hpp"
@@ -24,6 +25,8 @@ public:
 
     // Returns what went wrong, or nothing. Hours that cannot be written stay in memory until they can.
     [[nodiscard]] std::string add(std::span<const usage::Sample>, std::span<const usage::PastDecision>);
+    // The configuration's baseline, which may be empty. It replaces the stored one.
+    void state_baseline(const usage::Baseline&);
     [[nodiscard]] usage::Excerpt read(const usage::Period&) const;
     // These return the blocks that overlap the range, and add to `warnings`.
     [[nodiscard]] backtest::History read_load(const usage::TimeRange&,
@@ -33,10 +36,19 @@ public:
 
 private:
     [[nodiscard]] std::string add_decisions(std::span<const usage::PastDecision>);
+    [[nodiscard]] std::string keep_baselines(const usage::Sample& last);
+    // Adds what this process knows to the stored baselines. With `until`, it also looks for a takeover before
+    // that time.
+    void complete(usage::KnownBaselines&, std::optional<double> until) const;
+    [[nodiscard]] std::optional<usage::EarlierFleet> find_earlier_fleet(double until) const;
 
     RecordRing<usage::Hour> hours_;
     RecordRing<backtest::Block> history_;
     RecordRing<usage::DecisionBlock> decisions_;
+    BaselineSlot slot_;
+    std::optional<usage::EarlierFleet> earlier_;
+    std::optional<usage::Baseline> stated_;  // empty in a process that only reads
+    std::optional<double> baselines_kept_at_;
 };
 
 }  // namespace dynaplan::app

@@ -9,16 +9,22 @@ namespace dynaplan::app {
 
 namespace {
 
+namespace fs = std::filesystem;
 using LedgerPaths = std::map<std::string, std::string>;  // by deployment
 
-LedgerPaths ledgers_in(const std::string& journal_dir) {
-    namespace fs = std::filesystem;
+LedgerPaths ledgers_within(const std::string& journal_dir) {
     LedgerPaths ledgers;
     std::error_code error;
     for (fs::directory_iterator at{journal_dir, error}; !error && at != fs::directory_iterator{};
          at.increment(error)) {
         if (at->path().extension() == ".ledger") ledgers[at->path().stem()] = at->path();
     }
+    return ledgers;
+}
+
+LedgerPaths ledgers_in(const std::string& journal_dir) {
+    LedgerPaths ledgers = ledgers_within(journal_dir);
+    std::error_code error;
     if (const fs::path own = ledger_path_of(journal_dir); ledgers.empty() && fs::exists(own, error))
         ledgers[own.has_extension() ? own.stem() : own.parent_path().filename()] = own;
     return ledgers;
@@ -51,6 +57,16 @@ Result<std::string> stored_usage(const std::string& journal_dir, const std::opti
     usage::UsageJson json{period};
     for (const auto& [name, path] : *ledgers) json.add(name, LedgerFile{path}.read(period));
     return json.finish();
+}
+
+void add_stopped_deployments(usage::UsageJson& json, const std::string& journal_dir,
+                             const std::set<std::string>& running, const usage::Period& period) {
+    for (const auto& [name, path] : ledgers_within(journal_dir)) {
+        if (running.contains(name)) continue;
+        usage::Excerpt excerpt = LedgerFile{path}.read(period);
+        excerpt.running = false;
+        if (!excerpt.hours.empty() || !excerpt.warnings.empty()) json.add(name, excerpt);
+    }
 }
 
 Result<std::string> stored_history(const std::string& journal_dir,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "app/usage/history_json.hpp"
@@ -15,6 +16,9 @@ namespace dynaplan::app {
 [[nodiscard]] Result<std::string> stored_usage(const std::string& journal_dir,
                                                const std::optional<std::string>& deployment,
                                                const usage::Period&);
+// Adds the deployments that are not `running`, if `journal_dir` has data of theirs in the period.
+void add_stopped_deployments(usage::UsageJson&, const std::string& journal_dir,
+                             const std::set<std::string>& running, const usage::Period&);
 // The answer of /v1/history. Also fails if there are several deployments, and none is named.
 [[nodiscard]] Result<std::string> stored_history(const std::string& journal_dir,
                                                  const std::optional<std::string>& deployment,

@@ -72,12 +72,21 @@ void UsageMeter::note(const std::vector<usage::PastDecision>& decisions) {
         waiting_decisions_.insert(waiting_decisions_.end(), decisions.begin(), decisions.end());
 }
 
+void UsageMeter::state_baseline(const std::optional<std::string>& text, Mode mode) {
+    const usage::Baseline stated =
+        text ? usage::parse_baseline(*text, mode).value_or(usage::Baseline{}) : usage::Baseline{};
+    parts_.to_disk([ledger = ledger_, stated] { ledger->state_baseline(stated); });
+    summarized_at_.reset();
+}
+
 void UsageMeter::summarize_last_day(double unix_s) {
     constexpr double day_s = 86'400.0;
     const usage::Period period{usage::hour_of(std::max(0.0, unix_s - day_s)), unix_s};
     parts_.to_disk([this, ledger = ledger_, to_loop = parts_.to_loop, period] {
         const usage::Excerpt excerpt = ledger->read(period);
-        to_loop([this, summary = usage::summarize(excerpt.hours, excerpt.history)] { last_day_ = summary; });
+        to_loop([this, summary = usage::summarize(excerpt.hours, excerpt.history, {}, excerpt.baselines)] {
+            last_day_ = summary;
+        });
     });
 }
 

@@ -36,6 +36,8 @@ public:
     void observe(Moment, const std::optional<usage::Rates>&, bool leading);
     // They are written with the next observation.
     void note(const std::vector<usage::PastDecision>&);
+    // The setting `baseline`, which must be valid.
+    void state_baseline(const std::optional<std::string>&, Mode);
     // Writes all that was observed. The future is ready when that is done.
     std::future<void> flush();
 

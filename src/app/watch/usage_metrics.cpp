@@ -24,8 +24,33 @@ void add_comparisons(observe::Exposition& out, const usage::Summary& day) {
         if (other) out.sample(other->attainment, {{"fleet", name}});
     }
     out.gauge("dynaplan_backtest_saved_gpu_hours",
-              "GPU-hours that the last day saved against the tuned HPA, unless the figure is in doubt.");
+              "GPU-hours that the last day saved against the HPA that is tuned in hindsight, unless the "
+              "figure is in doubt.");
     if (day.hpa && day.is_reliable()) out.sample(day.hpa->saved_gpu_hours);
+}
+
+// A gauge has no room for a range or a note, so a saving in doubt has no samples.
+void add_saving(observe::Exposition& out, const usage::Summary& day) {
+    const usage::Saving saving = day.saving.value_or(usage::Saving{});
+    const bool shown = day.saving && saving.reliable && !saving.is_range();
+    const std::string_view source = to_string(day.chosen.value_or(usage::ChosenBaseline{}).source);
+    const auto both = [&](double baseline, double real) {
+        out.sample(baseline, {{"baseline", source}, {"fleet", "baseline"}});
+        out.sample(real, {{"baseline", source}, {"fleet", "real"}});
+    };
+    out.gauge("dynaplan_compared_gpu_hours",
+              "GPU-hours of the baseline and of the real fleet in the last day.");
+    if (shown) both(saving.gpu_hours.baseline, saving.gpu_hours.real);
+    out.gauge("dynaplan_compared_cost", "Cost of the baseline and of the real fleet in the last day.");
+    if (shown && saving.cost) both(saving.cost->baseline, saving.cost->real);
+    out.gauge("dynaplan_compared_attainment_ratio",
+              "Attainment of the baseline and of the real fleet in the last day.");
+    if (const usage::Totals& real = saving.scaled; shown && real.judged_requests > 0.0)
+        both(saving.baseline_in_time / real.requests, real.requests_in_time / real.judged_requests);
+    out.gauge("dynaplan_saved_gpu_hours", "GPU-hours that the last day saved against the baseline.");
+    if (shown) out.sample(saving.gpu_hours.saved(), {{"baseline", source}});
+    out.gauge("dynaplan_saved_cost", "Money that the last day saved against the baseline.");
+    if (shown && saving.cost) out.sample(saving.cost->saved(), {{"baseline", source}});
 }
 
 }  // namespace
@@ -53,6 +78,7 @@ void add_usage_metrics(observe::Exposition& out, const UsageMeter& meter) {
     out.gauge("dynaplan_ledger_degraded", "1 if the ledger cannot be written.");
     out.sample(meter.trouble().empty() ? 0 : 1);
     add_comparisons(out, meter.last_day());
+    add_saving(out, meter.last_day());
 }
 
 void add_pause_metrics(observe::Exposition& out, bool paused, const std::optional<wire::Pause>& pause) {

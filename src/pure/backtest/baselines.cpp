@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "backtest/advice.hpp"
-#include "backtest/shadow_fleet.hpp"
 
 namespace dynaplan::backtest {
 
@@ -17,27 +16,6 @@ constexpr std::array hpa_windows_s{300.0, 1800.0, 7200.0};
 constexpr std::array hpa_minimum_shares{0.0, 0.3, 0.55, 0.8};  // of the fixed fleet
 constexpr int hpa_bisections = 6;                              // to about 1.5 points of utilization
 constexpr double least_curable_share = 0.5;  // of the error budget, however many requests miss on any fleet
-
-ShadowRun run_fixed(const Course& course, double replicas) {
-    return run_shadow(course, [replicas](const Situation&) { return replicas; });
-}
-
-// With Kubernetes' defaults for the tolerance and for the size of a scale-up.
-ShadowRun run_hpa(const Course& course, const HpaSettings& hpa) {
-    constexpr double tolerance = 0.1;
-    constexpr double least_scale_up = 4.0;  // replicas in 15 s, or as many as there are
-    SlidingExtreme<std::greater<>> wishes;
-    return run_shadow(course, [&](const Situation& s) {
-        const double exact = s.moment.seen / hpa.utilization;
-        const double wish =
-            std::abs(exact - s.replicas) <= tolerance * s.replicas ? s.replicas : std::ceil(exact);
-        const double highest = wishes.add(wish, s.now, s.now - hpa.window_s);
-        const bool free = s.moment.fresh || s.moment.seconds > step_s;
-        const double most = free ? wish : s.replicas + std::max(s.replicas, least_scale_up);
-        return std::max(hpa.minimum,
-                        wish > s.replicas ? std::min(wish, most) : std::min(s.replicas, highest));
-    });
-}
 
 // The fewest replicas that miss at most `allowed`, or else the most that are of any use.
 double smallest_fixed(const Course& course, double allowed) {
@@ -132,7 +110,7 @@ Baselines tuned_baselines(const Series& series, const Calibration& calibration) 
         const double goal = fixed[role].missed <= allowed ? allowed : fixed[role].missed + allowed;
         TunedRun best = cheapest_hpa(course, fixed[role], replicas, goal);
         tuned[role] = std::move(best.run);
-        found.fixed_replicas[role] = replicas;
+        found.fixed_replicas[role] = found.served_replicas[role] = replicas;
         found.hpa_settings[role] = best.settings;
     }
     found.fixed = alternative_of(series, fixed, found.calibration);
@@ -163,6 +141,27 @@ void limit_saving(Alternative& whole, const Alternative& served) {
 
 }  // namespace
 
+ShadowRun run_fixed(const Course& course, double replicas) {
+    return run_shadow(course, [replicas](const Situation&) { return replicas; });
+}
+
+// With Kubernetes' defaults for the tolerance and for the size of a scale-up.
+ShadowRun run_hpa(const Course& course, const HpaSettings& hpa) {
+    constexpr double tolerance = 0.1;
+    constexpr double least_scale_up = 4.0;  // replicas in 15 s, or as many as there are
+    SlidingExtreme<std::greater<>> wishes;
+    return run_shadow(course, [&](const Situation& s) {
+        const double exact = s.moment.seen / hpa.utilization;
+        const double wish =
+            std::abs(exact - s.replicas) <= tolerance * s.replicas ? s.replicas : std::ceil(exact);
+        const double highest = wishes.add(wish, s.now, s.now - hpa.window_s);
+        const bool free = s.moment.fresh || s.moment.seconds > step_s;
+        const double most = free ? wish : s.replicas + std::max(s.replicas, least_scale_up);
+        return std::max(hpa.minimum,
+                        wish > s.replicas ? std::min(wish, most) : std::min(s.replicas, highest));
+    });
+}
+
 Baselines baselines_of(const Series& series) {
     Baselines found = tuned_baselines(series, calibrate(series));
     if (series.missed() <= series.error_budget()) return found;
@@ -174,6 +173,10 @@ Baselines baselines_of(const Series& series) {
         served.points.empty() ? Baselines{} : tuned_baselines(served, found.calibration);
     limit_saving(found.fixed, smaller.fixed);
     limit_saving(found.hpa, smaller.hpa);
+    for (const Role role : all_roles) {
+        if (smaller.fixed_replicas[role])
+            found.served_replicas[role] = std::min(found.fixed_replicas[role], smaller.fixed_replicas[role]);
+    }
     return found;
 }
 

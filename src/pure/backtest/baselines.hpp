@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backtest/calibration.hpp"
+#include "backtest/shadow_fleet.hpp"
 
 namespace dynaplan::backtest {
 
@@ -26,13 +27,18 @@ struct HpaSettings {
     double minimum = 0.0;
 };
 
+[[nodiscard]] ShadowRun run_fixed(const Course&, double replicas);
+[[nodiscard]] ShadowRun run_hpa(const Course&, const HpaSettings&);
+
 struct Baselines {
     Calibration calibration;
     // The smallest fixed fleet that reaches the setting, or comes as close as the limits allow.
     Alternative fixed;
     PerRole<std::optional<double>> fixed_replicas;
-    // The cheapest HPA that does, tuned in hindsight. A role without settings is best served by its fixed
-    // fleet.
+    // Fewer, if the real fleet was below the setting: those for the load that it served.
+    PerRole<std::optional<double>> served_replicas;
+    // The cheapest HPA that reaches it, tuned in hindsight. A role without settings is best served by its
+    // fixed fleet.
     Alternative hpa;
     PerRole<std::optional<HpaSettings>> hpa_settings;
 };

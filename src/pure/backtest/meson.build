@@ -1,5 +1,5 @@
 backtest_units = custom_target(command: unify, output: units.format('backtest').split(),
-  input: files('advice.cpp', 'baselines.cpp', 'calibration.cpp', 'candidates.cpp', 'history_record.cpp', 'load_history.cpp',
+  input: files('advice.cpp', 'baselines.cpp', 'calibration.cpp', 'candidates.cpp', 'fleet_rule.cpp', 'history_record.cpp', 'load_history.cpp',
     'series.cpp', 'shadow_fleet.cpp', 'tuner.cpp'))
 backtest_lib = static_library('backtest', backtest_units, override_options: numeric_options,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, forecast_dep, wire_dep, zlib_dep])

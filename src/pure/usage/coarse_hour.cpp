@@ -7,14 +7,8 @@ namespace dynaplan::usage {
 
 namespace {
 
-double seconds_with_need(const RoleUsage& role) {
-    double seconds = 0.0;
-    for (const NeedLevel& level : role.need) seconds += level.seconds;
-    return seconds;
-}
-
 double need_at(const RoleUsage& role, double quantile) {
-    double left = quantile * seconds_with_need(role);
+    double left = quantile * role.seconds_with_need();
     const auto found = std::ranges::find_if(
         role.need, [&left](const NeedLevel& level) { return (left -= level.seconds) <= 0.0; });
     return found != role.need.end() ? found->replicas : role.need.back().replicas;
@@ -34,7 +28,7 @@ void add_coarse_points(const Hour& hour, const backtest::Terms& limits, std::siz
     for (const Role role : all_roles) {
         const RoleUsage& own = hour.role[role];
         if (own.replica_gpu_s <= 0.0) continue;  // the deployment does not have this role
-        mean.step.seconds = std::min(mean.step.seconds, seconds_with_need(own));
+        mean.step.seconds = std::min(mean.step.seconds, own.seconds_with_need());
         // The need includes the headroom.
         mean.role[role] = {.minimum = limits.role[role].minimum,
                            .maximum = limits.role[role].replica_gpus > 0.0 ? limits.role[role].maximum

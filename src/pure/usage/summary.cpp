@@ -4,7 +4,6 @@
 #include <cmath>
 
 #include "core/text.hpp"
-#include "usage/coarse_hour.hpp"
 
 namespace dynaplan::usage {
 
@@ -13,26 +12,7 @@ namespace {
 using backtest::Control;
 using backtest::Series;
 
-constexpr double day_s = 86'400.0;
-constexpr auto blocks_per_hour = static_cast<std::int64_t>(hour_s / backtest::block_s);
 constexpr double marked_share = 0.01;  // of the time with data; a shorter pause changes no figure
-
-Series series_of(const Hours& hours, const backtest::History& history, Control control) {
-    constexpr double fine_days = 2.0;  // a longer period has enough peaks in steps of a minute
-    const std::size_t merging =
-        static_cast<double>(history.size()) * backtest::block_s > fine_days * day_s ? 4 : 1;
-    constexpr std::size_t many_hours = 1000;  // their peaks differ more than the minutes of one hour do
-    const std::size_t coarse_points = hours.size() > many_hours ? 2 : 12;
-    const backtest::Terms last = history.empty() ? backtest::Terms{} : history.rbegin()->second.terms;
-    Series series{.points = {}, .attainment = last.attainment, .startup_s = last.startup_s};
-    for (const auto& [index, hour] : hours) {
-        auto block = history.lower_bound(index * blocks_per_hour);
-        const auto end = history.lower_bound((index + 1) * blocks_per_hour);
-        if (block == end && control == Control::planner) add_coarse_points(hour, last, coarse_points, series);
-        for (; block != end; ++block) series.add(block->second, control, merging);
-    }
-    return series;
-}
 
 Comparison comparison_of(const backtest::Alternative& other, const Totals& totals) {
     return {.gpu_hours = std::max(0.0, totals.gpu_s + other.more_gpu_s) / hour_s,
@@ -98,9 +78,6 @@ std::vector<Comparison> comparisons_if(const std::vector<WhatIf>& what_ifs, cons
     return all;
 }
 
-// The first and the last minutes of a day can be missing.
-bool is_too_short(double seconds) { return seconds < (1.0 - marked_share) * day_s; }
-
 void mark_saving(Summary& summary, const Series& compared) {
     constexpr double rounding = 2e-5;     // of a stored share
     constexpr double coarse_share = 0.1;  // of the time; the terms of such hours are a guess
@@ -109,7 +86,7 @@ void mark_saving(Summary& summary, const Series& compared) {
         compared.missed() > compared.error_budget() + rounding)
         summary.marks.insert(Mark::below_setting);
     if (totals.judged_requests < totals.requests / 2.0) summary.marks.insert(Mark::attainment_unknown);
-    if (is_too_short(summary.compared_s)) summary.marks.insert(Mark::too_short);
+    if (is_under_a_day(summary.compared_s)) summary.marks.insert(Mark::too_short);
     double coarse_s = 0.0;
     for (const Series::Point& point : compared.points) coarse_s += point.coarse ? point.step.seconds : 0.0;
     if (coarse_s > coarse_share * summary.compared_s) summary.marks.insert(Mark::coarse);
@@ -133,6 +110,7 @@ void Summary::add(const Summary& other) {
         this->*which = sum_of(*this, other, which);
     what_ifs.resize(other.what_ifs.size());
     for (std::size_t i = 0; i < what_ifs.size(); ++i) what_ifs[i] = sum_of(what_ifs[i], other.what_ifs[i]);
+    if (other.saving) (saving ? *saving : saving.emplace()).add(*other.saving);
     totals.add(other.totals);
     priced_tokens += other.priced_tokens;
     compared_s += other.compared_s;
@@ -140,15 +118,18 @@ void Summary::add(const Summary& other) {
     marks.insert(other.marks.begin(), other.marks.end());
 }
 
-Summary summarize(const Hours& hours, const backtest::History& history, const std::vector<WhatIf>& what_ifs) {
+Summary summarize(const Hours& hours, const backtest::History& history, const std::vector<WhatIf>& what_ifs,
+                  const KnownBaselines& known) {
     Summary summary;
     for (const auto& [index, hour] : hours) {
         summary.totals.add(hour.totals);
         if (hour.totals.seconds > 0.0)
             summary.priced_tokens += hour.totals.tokens * hour.totals.priced_s / hour.totals.seconds;
     }
-    const Series compared = series_of(hours, history, Control::planner);
-    const Series advised = series_of(hours, history, Control::others);
+    const PeriodSeries scaled{hours, history, Control::planner};
+    const PeriodSeries by_others{hours, history, Control::others};
+    const Series& compared = scaled.series();
+    const Series& advised = by_others.series();
     summary.compared_s = compared.seconds();
     summary.advised_s = advised.seconds();
     if (!history.empty()) summary.setting = compared.attainment;
@@ -157,17 +138,21 @@ Summary summarize(const Hours& hours, const backtest::History& history, const st
         summary.fixed = comparison_of(found.fixed, summary.totals);
         summary.hpa = comparison_of(found.hpa, summary.totals);
         mark_saving(summary, compared);
+        const Judged judged = judge_saving(scaled, found, known);
+        summary.chosen = judged.chosen;
+        summary.saving = judged.saving;
+        if (summary.saving) summary.saving->reliable = summary.is_reliable();
     }
     if (!advised.points.empty()) {
         const Comparison& advice =
             summary.advice.emplace(comparison_of(backtest::advice_of(advised), summary.totals));
         if (advice.attainment < advised.attainment) summary.marks.insert(Mark::advice_below_setting);
-        if (is_too_short(summary.advised_s)) summary.marks.insert(Mark::advice_too_short);
+        if (is_under_a_day(summary.advised_s)) summary.marks.insert(Mark::advice_too_short);
     }
     summary.what_ifs = comparisons_if(what_ifs, compared, advised, summary.totals);
     const double noticed_s = marked_share * summary.totals.seconds;
     if (summary.advised_s > noticed_s) summary.marks.insert(Mark::advisory);
-    if (series_of(hours, history, Control::operator_order).seconds() > noticed_s)
+    if (PeriodSeries{hours, history, Control::operator_order}.series().seconds() > noticed_s)
         summary.marks.insert(Mark::paused);
     return summary;
 }

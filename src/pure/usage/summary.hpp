@@ -1,4 +1,4 @@
-// The sums of a period, and what they save against a fixed fleet and a tuned HPA.
+// The sums of a period, its saving, and what other ways of sizing would have cost.
 #pragma once
 
 #include <cstdint>
@@ -7,15 +7,11 @@
 #include <string_view>
 
 #include "backtest/baselines.hpp"
+#include "usage/saving.hpp"
 #include "usage/usage.hpp"
 #include "usage/what_if.hpp"
 
 namespace dynaplan::usage {
-
-inline constexpr std::string_view baseline_text =
-    "The baselines are the smallest fixed fleet and the cheapest HPA that would have reached slo_attainment "
-    "on the same load. "
-    "The saving is against that HPA.";
 
 // What a reader of the comparisons must know.
 enum class Mark : std::uint8_t {
@@ -50,10 +46,12 @@ struct Summary {
     std::optional<Comparison> hpa{};
     std::optional<Comparison> advice{};
     std::vector<Comparison> what_ifs{};  // one for each that was asked for
+    std::optional<Saving> saving{};      // empty before a day; a sum leaves such deployments out
     std::set<Mark> marks{};
     // Empty in a sum of deployments.
     std::optional<double> setting{};
     std::optional<backtest::Baselines> baselines{};
+    std::optional<ChosenBaseline> chosen{};  // of the saving
 
     void add(const Summary&);
     [[nodiscard]] bool is_reliable() const;
@@ -61,6 +59,7 @@ struct Summary {
 };
 
 // An hour that the history does not have is compared by its levels of need.
-[[nodiscard]] Summary summarize(const Hours&, const backtest::History& = {}, const std::vector<WhatIf>& = {});
+[[nodiscard]] Summary summarize(const Hours&, const backtest::History& = {}, const std::vector<WhatIf>& = {},
+                                const KnownBaselines& = {});
 
 }  // namespace dynaplan::usage

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "usage/saving_json.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/step/figures.hpp"
 
@@ -57,7 +58,7 @@ std::string note_of(Mark mark, const Summary& summary) {
             return "the attainment is below slo_attainment, so any saving came at the cost of missed "
                    "requests";
         case Mark::attainment_unknown: return "the attainment of most requests is unknown";
-        case Mark::too_short: return "less than a day is too short for a comparison";
+        case Mark::too_short: return "less than a day is too short for a saving";
         case Mark::advice_below_setting:
             return "with Dynaplan, the attainment would have been below slo_attainment";
         case Mark::advice_too_short: return "less than a day of advisory mode is too short for an estimate";
@@ -92,6 +93,7 @@ void write_summary(wire::JsonWriter& w, const Summary& summary, double length_s)
         .begin_array();
     for (const Mark mark : summary.marks) w.value(to_string(mark));
     w.end_array();
+    write_saving(w, summary.saving);
 }
 
 void write_what_ifs(wire::JsonWriter& w, const Summary& summary, const std::vector<WhatIf>& asked) {
@@ -140,15 +142,17 @@ UsageJson::UsageJson(Period period) : period_{std::move(period)} {
 double UsageJson::length_s() const { return period_.end - static_cast<double>(period_.first_hour) * hour_s; }
 
 void UsageJson::add(const std::string& deployment, const Excerpt& excerpt) {
-    const Summary summary = summarize(excerpt.hours, excerpt.history, period_.what_ifs);
+    const Summary summary = summarize(excerpt.hours, excerpt.history, period_.what_ifs, excerpt.baselines);
     total_.add(summary);
     deployments_ += 1.0;
     w_.begin_object().member("name", deployment);
     write_summary(w_, summary, length_s());
     write_what_ifs(w_, summary, period_.what_ifs);
     write_settings(w_, summary.baselines.value_or(backtest::Baselines{}));
+    write_chosen_baseline(w_, summary.chosen);
     w_.key("notes").begin_array();
     for (const Mark mark : summary.marks) w_.value(note_of(mark, summary));
+    if (!excerpt.running) w_.value("this planner does not run the model now");
     w_.end_array().key("warnings").begin_array();
     for (const std::string& warning : excerpt.warnings) w_.value(warning);
     w_.end_array();
@@ -186,7 +190,7 @@ std::string UsageJson::finish() {
     w_.end_array().key("total").begin_object();
     write_summary(w_, total_, deployments_ * length_s());
     write_what_ifs(w_, total_, period_.what_ifs);
-    w_.end_object().end_object();
+    w_.end_object().member("yardstick", yardstick_text(total_.saving)).end_object();
     return std::move(text_);
 }
 

@@ -26,6 +26,8 @@ struct Excerpt {
     Hours hours;
     std::vector<std::string> warnings;
     backtest::History history{};
+    KnownBaselines baselines{};
+    bool running = true;  // false if the planner that answers has only its ledger
 };
 
 class UsageJson {

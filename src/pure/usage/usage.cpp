@@ -83,6 +83,12 @@ void Totals::add(const Totals& other) {
     for (const auto member : totals_members) this->*member += other.*member;
 }
 
+double RoleUsage::seconds_with_need() const {
+    double seconds = 0.0;
+    for (const NeedLevel& level : need) seconds += level.seconds;
+    return seconds;
+}
+
 std::int64_t hour_of(double time) { return static_cast<std::int64_t>(std::floor(time / hour_s)); }
 
 void record(Hours& hours, const Sample& sample) {

@@ -73,6 +73,8 @@ struct RoleUsage {
     double replica_gpu_s = 0.0;  // of one replica that runs whenever there are data
     double replica_cost = 0.0;
     std::vector<NeedLevel> need{};  // ascending; of the time in which the planner sized the fleet
+
+    [[nodiscard]] double seconds_with_need() const;
 };
 
 struct Hour {

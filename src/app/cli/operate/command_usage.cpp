@@ -1,5 +1,7 @@
 // `dynaplan usage`: what each model cost and saved in a period.
+#include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <memory>
 
 #include <CLI/CLI.hpp>
@@ -35,21 +37,6 @@ bool is_priced(const ordered_json& row) {
     return number_at(row, "cost") && number_at(row, "priced_hours") == number_at(row, "hours");
 }
 
-std::string saving_text(const ordered_json& row) {
-    constexpr double rounding = 1e-4;
-    // GPUs that are paid for anyway save only GPU-hours.
-    const bool money = is_priced(row) && number_at(row, "saved_cost_over_hpa").value_or(0.0) != 0.0;
-    const std::optional<double> saved =
-        number_at(row, money ? "saved_cost_over_hpa" : "saved_gpu_hours_over_hpa");
-    if (!saved) return "-";
-    const std::optional<double> ratio =
-        number_at(row, money ? "saved_cost_over_hpa_ratio" : "saved_gpu_hours_over_hpa_ratio");
-    const std::string mark = row.value("reliable", true) ? "" : " *";
-    if (std::abs(ratio.value_or(*saved)) < rounding) return "0" + mark;
-    return (*saved < 0.0 ? "loss of " : "") + figure_text(std::abs(*saved)) + (money ? "" : " GPU-hours") +
-           (ratio ? " (" + wire::brief(std::round(100.0 * std::abs(*ratio))) + "%)" : "") + mark;
-}
-
 // `fleet` is the beginning of its keys.
 std::string fleet_text(const ordered_json& row, const std::string& fleet) {
     const std::optional<double> amount =
@@ -66,10 +53,7 @@ TextRow usage_row(const std::string& name, const ordered_json& row, bool with_ad
                   figure_text(number_at(row, "cost")) + (partly ? " (part)" : ""),
                   figure_text(number_at(row, "cost_per_million_tokens")),
                   figure_text(number_at(row, "requests")),
-                  share_text(number_at(row, "attainment")),
-                  fleet_text(row, "fixed_"),
-                  fleet_text(row, "hpa_"),
-                  saving_text(row)};
+                  share_text(number_at(row, "attainment"))};
     if (with_advice)
         cells.push_back(fleet_text(row, "advised_") + (row.value("advice_reliable", true) ? "" : " *"));
     for (ordered_json entry : row.value("what_if", ordered_json::array())) {
@@ -77,6 +61,58 @@ TextRow usage_row(const std::string& name, const ordered_json& row, bool with_ad
         cells.push_back(fleet_text(entry, ""));
     }
     return cells;
+}
+
+// `unit` is gpu_hours or cost. Returns the cells of the baseline, the real fleet and the saving.
+TextRow compared_cells(const ordered_json& row, const std::string& unit) {
+    const auto at = [&row](const std::string& key) { return number_at(row, key.c_str()); };
+    const std::optional<double> real = at("real_" + unit);
+    if (!real) return {"-", "-", "-"};
+    const double low = at("baseline_" + unit + "_low").value_or(0.0);
+    const double high = at("baseline_" + unit + "_high").value_or(0.0);
+    const std::optional<double> ratio = at("saved_" + unit + "_over_baseline_ratio");
+    const auto less_real = [&real](double baseline) {
+        constexpr double rounding = 1e-4;  // of a stored amount
+        return figure_text(std::abs(baseline - *real) < rounding * baseline ? 0.0 : baseline - *real);
+    };
+    const std::string mark = row.value("saving_reliable", true) ? "" : " *";
+    if (low < high)
+        return {figure_text(low) + " to " + figure_text(high), figure_text(real),
+                less_real(low) + " to " + less_real(high) + mark};
+    const std::string share = ratio ? " (" + std::to_string(std::llround(100.0 * *ratio)) + "%)" : "";
+    return {figure_text(low), figure_text(real), less_real(low) + share + mark};
+}
+
+TextRow saving_row(const std::string& name, const ordered_json& row, bool with_cost) {
+    TextRow gpus = compared_cells(row, "gpu_hours");
+    if (number_at(row, "real_gpu_hours")) {
+        gpus[0] += " at " + share_text(number_at(row, "baseline_attainment"));
+        gpus[1] += " at " + share_text(number_at(row, "real_attainment"));
+    }
+    TextRow cells{name, row.value("baseline_name", "-"), figure_text(number_at(row, "baseline_hours"))};
+    std::ranges::move(gpus, std::back_inserter(cells));
+    if (with_cost) std::ranges::move(compared_cells(row, "cost"), std::back_inserter(cells));
+    return cells;
+}
+
+// Empty if the planner has scaled no model.
+std::string savings_text(const ordered_json& usage) {
+    const ordered_json& total = usage.at("total");
+    if (!total.contains("baseline_hours"))
+        return "This planner is too old to state a saving; use --journal.\n";
+    const bool with_cost = number_at(total, "real_cost").has_value();
+    std::vector<TextRow> rows{{"MODEL", "BASELINE", "HOURS", "ITS GPU-HOURS", "REAL GPU-HOURS", "SAVED"}};
+    if (with_cost) rows.front().insert(rows.front().end(), {"ITS COST", "REAL COST", "SAVED"});
+    bool scaled = false;
+    for (const ordered_json& row : usage.at("deployments")) {
+        rows.push_back(saving_row(row.value("name", ""), row, with_cost));
+        scaled = scaled || row.value("baseline_source", "none") != "none";
+    }
+    if (!scaled) return {};
+    if (rows.size() > 2) rows.push_back(saving_row("total", total, with_cost));
+    const std::string yardstick = terminal_text(usage.value("yardstick", ""));
+    return "\n" + table_text(rows) + "\n" + terminal_text(usage.value("baseline", "")) + "\n" +
+           (yardstick.empty() ? "" : yardstick + "\n");
 }
 
 std::string gaps_text(const ordered_json& row) {
@@ -91,8 +127,8 @@ std::string gaps_text(const ordered_json& row) {
 
 std::string usage_text(const ordered_json& usage) {
     const bool with_advice = number_at(usage.at("total"), "advised_gpu_hours").has_value();
-    std::vector<TextRow> rows{{"MODEL", "HOURS", "GPU-HOURS", "COST", "PER 1M TOKENS", "REQUESTS",
-                               "ATTAINMENT", "FIXED FLEET", "TUNED HPA", "SAVING"}};
+    std::vector<TextRow> rows{
+        {"MODEL", "HOURS", "GPU-HOURS", "COST", "PER 1M TOKENS", "REQUESTS", "ATTAINMENT"}};
     if (with_advice) rows.front().emplace_back("WITH DYNAPLAN");
     for (const ordered_json& entry : usage.at("total").value("what_if", ordered_json::array()))
         rows.front().push_back(what_if_heading(entry));
@@ -101,15 +137,17 @@ std::string usage_text(const ordered_json& usage) {
     for (const ordered_json& row : usage.at("deployments")) {
         const std::string name = row.value("name", "");
         rows.push_back(usage_row(name, row, with_advice));
-        for (const std::string& note : row.value("notes", std::vector<std::string>{})) notes.add(note, name);
+        for (const char* key : {"notes", "baseline_notes"}) {
+            for (const std::string& note : row.value(key, std::vector<std::string>{})) notes.add(note, name);
+        }
         gaps.add(gaps_text(row), name);
     }
     if (rows.size() > 2) {
         rows.push_back(usage_row("total", usage.at("total"), with_advice));
         rows.back()[1] = "-";
     }
-    return table_text(rows) + usage.value("baseline", "") + "\n" + notes.lines() +
-           "Period: " + usage.value("from", "") + " to " + usage.value("to", "") + ".\n" + gaps.lines();
+    return table_text(rows) + savings_text(usage) + notes.lines() + "Period: " + usage.value("from", "") +
+           " to " + usage.value("to", "") + ".\n" + gaps.lines();
 }
 
 // Always in quotes, and never with a first character that makes a spreadsheet compute.
@@ -130,6 +168,11 @@ std::string usage_csv(const ordered_json& usage, bool hourly) {
             if (!value.is_number() && !value.is_null()) continue;
             head += ',' + key;
             lines += ',' + (value.is_null() ? "" : value.dump());
+        }
+        for (const std::string key : {"baseline_source", "baseline_name"}) {
+            if (!row.contains(key)) continue;
+            head += ',' + key;
+            lines += ',' + csv_name(row.value(key, ""));
         }
         lines += '\n';
     };
@@ -218,7 +261,7 @@ void add_usage_command(CLI::App& app, int& exit_code) {
     command->add_flag("--hourly", options->hourly, "With --csv or --json, list each hour");
     command->footer(
         "HOURS is the time with data. Costs need the setting price; (part): only some hours had one.\n"
-        "The other fleets show their cost, or else their GPU-hours, and their attainment. *: see the notes.\n"
+        "The second table compares the hours that Dynaplan scaled with a baseline. *: see the notes.\n"
         "Exit codes: 0 done, 1 unreachable or no ledger, 2 invalid usage or unknown model.\n"
         "Examples:\n"
         "  dynaplan usage --last 7d\n"

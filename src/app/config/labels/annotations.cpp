@@ -10,6 +10,7 @@
 #include "app/config/config_words.hpp"
 #include "core/fields/pool_fields.hpp"
 #include "core/text.hpp"
+#include "usage/baseline.hpp"
 #include "wire/kube/endpoint_slice.hpp"
 #include "wire/replicas/pod_engine.hpp"
 
@@ -19,8 +20,9 @@ namespace {
 using wire::ManagedWorkload;
 
 // Only what concerns the model alone: no address, file, credential, weight or budget.
-constexpr std::array model_annotations{"ttft",  "itl",      "slo_attainment", "min_endpoint",  "max_endpoint",
-                                       "price", "advisory", "schedules",      "startup_time_s"};
+constexpr std::array model_annotations{"ttft",           "itl",     "slo_attainment", "min_endpoint",
+                                       "max_endpoint",   "price",   "advisory",       "schedules",
+                                       "startup_time_s", "baseline"};
 constexpr std::array pool_annotations{"min_replicas", "max_replicas"};
 
 const std::vector<FieldInfo>& place_annotations() {
@@ -109,6 +111,11 @@ std::string unit_problem(const FieldInfo& field, const std::string& text, const 
 
 // Empty if the text suits the field.
 std::string text_problem(const std::string& field, const std::string& text) {
+    if (field == "baseline") {
+        // The model's roles are not known yet, and are checked with its whole configuration.
+        const auto stated = usage::parse_baseline(text, Mode::disagg);
+        return stated ? "" : stated.error().message;
+    }
     if (field == "path")
         return wire::is_page_path(text) ? "" : "must be a path on the pod, such as /v1/metrics";
     if (field != "port")

@@ -9,16 +9,36 @@ const amount = (value) => value < 1000 ? number(value) : grouped.format(Math.rou
 const levelled = (text, level) => element('span', text, {class: 'levelled', 'data-level': level});
 const isPriced = (row) => row.cost !== null && row.priced_hours === row.hours;
 
-// In money if all hours have a price, unless the GPUs are paid for anyway. Returns the text and its level.
-function savingOf(row) {
-  const [name, unit] = isPriced(row) && row.saved_cost_over_hpa ? ['cost', ''] : ['gpu_hours', ' GPU-hours'];
-  const [saved, ratio] = [row[`saved_${name}_over_hpa`], row[`saved_${name}_over_hpa_ratio`]];
-  if (saved === null) return ['–', 'none'];
-  const mark = row.reliable ? '' : ' *';
-  if (Math.abs(ratio ?? saved) < 1e-4) return [`0${mark}`, 'none'];
-  const share = ratio === null ? '' : ` (${Math.round(100 * Math.abs(ratio))}%)`;
-  const level = row.reliable ? 'good' : 'warn';
-  return [`${saved < 0 ? 'Loss of ' : ''}${amount(Math.abs(saved))}${unit}${share}${mark}`, saved < 0 ? 'bad' : level];
+// `unit` is gpu_hours or cost. Returns the cells of the baseline, the real fleet and the saving.
+function comparedCells(row, unit) {
+  const [real, low, high] = [row[`real_${unit}`], row[`baseline_${unit}_low`], row[`baseline_${unit}_high`]];
+  if (real === null) return ['–', '–', '–'];
+  const span = (text) => low < high ? `${text(low)} to ${text(high)}` : text(low);
+  const saved = (baseline) => Math.abs(baseline - real) < 1e-4 * baseline ? 0 : baseline - real;
+  const ratio = row[`saved_${unit}_over_baseline_ratio`];
+  const share = ratio === null || low < high ? '' : ` (${Math.round(100 * ratio) || 0}%)`;
+  const text = span((baseline) => (saved(baseline) < 0 ? '-' : '') + amount(Math.abs(saved(baseline))));
+  // To cost more than a fleet that misses the setting is no loss.
+  const lost = saved(high) < 0 && row.baseline_attainment >= Math.min(row.real_attainment ?? 0, row.attainment_setting ?? 1);
+  const level = !row.saving_reliable ? 'warn' : saved(low) > 0 ? 'good' : lost ? 'bad' : 'none';
+  return [span(amount), amount(real), levelled(text + share + (row.saving_reliable ? '' : ' *'), level)];
+}
+
+function savingCells(name, row, withCost) {
+  const [baseline, real, saved] = comparedCells(row, 'gpu_hours');
+  const beside = (text, attainment) => row.real_gpu_hours === null ? text : `${text} at ${orDash(attainment, percentText)}`;
+  return [name, row.baseline_name ?? '–', orDash(row.baseline_hours, amount), beside(baseline, row.baseline_attainment),
+          beside(real, row.real_attainment), saved, ...(withCost ? comparedCells(row, 'cost') : [])];
+}
+
+// Nothing if the planner has scaled no model.
+function savingTable({deployments, total, baseline, yardstick}) {
+  if (deployments.every((row) => row.baseline_source === 'none')) return [];
+  const withCost = total.real_cost !== null;
+  const names = ['Hours', 'Its GPU-hours', 'Real GPU-hours', 'GPU-hours saved', ...(withCost ? ['Its cost', 'Real cost', 'Cost saved'] : [])];
+  const rows = deployments.map((row) => savingCells(row.name, row, withCost));
+  if (rows.length > 1) rows.push(savingCells(element('strong', 'Total'), total, withCost));
+  return [labelledTable('Saving', ['Model', 'Baseline', ...names.map((name) => ({name, kind: 'number'}))], rows), element('p', `${baseline} ${yardstick}`)];
 }
 
 // `fleet` is the beginning of its keys.
@@ -30,7 +50,6 @@ function otherFleet(row, fleet) {
 function usageCells(name, row, withAdvice) {
   return [name, orDash(row.gpu_hours, amount), orDash(row.cost, amount) + (row.cost === null || isPriced(row) ? '' : ' (part)'),
           orDash(row.cost_per_million_tokens), orDash(row.requests, amount), orDash(row.attainment, percentText),
-          otherFleet(row, 'fixed'), otherFleet(row, 'hpa'), levelled(...savingOf(row)),
           ...(withAdvice ? [otherFleet(row, 'advised') + (row.advice_reliable ? '' : ' *')] : []),
           row.gaps ? duration(3600 * row.hours_without_data) : '–'];
 }
@@ -38,21 +57,20 @@ function usageCells(name, row, withAdvice) {
 // Each text once, with the models that have it.
 function usageNotes(deployments) {
   const models = new Map();
-  for (const {name, notes, warnings} of deployments) {
-    for (const text of [...notes, ...warnings]) models.set(text, [...models.get(text) ?? [], name]);
+  for (const {name, notes, baseline_notes: ofBaseline, warnings} of deployments) {
+    for (const text of [...notes, ...ofBaseline, ...warnings]) models.set(text, [...models.get(text) ?? [], name]);
   }
   return [...models].map(([text, names]) => `${names.join(', ')}: ${text}`);
 }
 
 function writeUsage(usage) {
   const withAdvice = usage.total.advised_gpu_hours !== null;
-  const names = ['GPU-hours', 'Cost', 'Per 1M tokens', 'Requests', 'Attainment', 'Fixed fleet', 'Tuned HPA', 'Saving',
-                 ...(withAdvice ? ['With Dynaplan'] : []), 'Without data'];
+  const names = ['GPU-hours', 'Cost', 'Per 1M tokens', 'Requests', 'Attainment', ...(withAdvice ? ['With Dynaplan'] : []), 'Without data'];
   const rows = usage.deployments.map((row) => usageCells(row.name, row, withAdvice));
   if (rows.length > 1) rows.push(usageCells(element('strong', 'Total'), usage.total, withAdvice));
   const [from, to] = [usage.from, usage.to].map((time) => timeZone.text(Date.parse(time)).slice(0, 16));
-  fill('usage', [element('h2', 'Cost and saving'), element('p', `${from} to ${to} ${timeZone.name()}. ${usage.baseline}`),
-                 labelledTable('Cost and saving', ['Model', ...names.map((name) => ({name, kind: 'number'}))], rows),
+  fill('usage', [element('h2', 'Cost and saving'), element('p', `${from} to ${to} ${timeZone.name()}.`),
+                 labelledTable('Cost', ['Model', ...names.map((name) => ({name, kind: 'number'}))], rows), ...savingTable(usage),
                  ...usageNotes(usage.deployments).map((text) => element('p', text, {class: 'note', 'data-level': 'warn'}))]);
 }
 
