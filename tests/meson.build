@@ -90,6 +90,8 @@ subdir('score')
 # Not in that folder's file, which must also build against commits without the backtest.
 backtest_table = executable('backtest_table', 'score/backtest_table.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: [score_deps, backtest_dep], build_by_default: false)
+earlier_fleet_table = executable('earlier_fleet_table', 'score/earlier_fleet_table.cpp', include_directories: include_directories('.'),
+  link_with: score_lib, dependencies: [score_deps, usage_dep], build_by_default: false)
 backtest_bench = executable('backtest_bench', 'bench/backtest_bench.cpp', dependencies: [backtest_dep, sim_dep, fmt_dep], build_by_default: false)
 subdir('integration')
 subdir('fuzz')
@@ -139,4 +141,4 @@ foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table, bare_drain, bare_reader,
-  live_fleet, backtest_table, backtest_bench)
+  live_fleet, backtest_table, backtest_bench, earlier_fleet_table)
