@@ -16,7 +16,9 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/effect.hpp"
@@ -39,6 +41,16 @@ std::vector<Arrival> arrivals_of(const FleetConfig&, std::uint64_t seed, TimePoi
 Arrivals arrivals_of(const FleetConfig&, std::uint64_t seed);
 std::optional<Arrival> first_arrival(const FleetConfig&, std::uint64_t seed);
 
+// A pass of one engine, when it has ended.
+struct EndedPass {
+    TimePoint at{};
+    const std::string& worker_id;
+    const Engine& engine;
+    const ForwardPass& pass;
+    std::span<const Request> handed_over;
+    std::span<const Request> finished;
+};
+
 class Fleet {
 public:
     // `config` must be free of problems().
@@ -54,6 +66,8 @@ public:
     void apply(const ScaleTo& decision, TimePoint now, DecisionId id);
     // Answers with TrafficObserved over (now - window, now] after the configured delay.
     void ask_traffic(Seconds window, TimePoint now);
+    // `watcher` sees each pass from now on, whatever the engines report.
+    void watch_passes(std::function<void(const EndedPass&)> watcher) { watcher_ = std::move(watcher); }
 
     [[nodiscard]] const FleetConfig& config() const { return config_; }
     [[nodiscard]] Mode mode() const { return config_.mode; }
@@ -223,6 +237,7 @@ private:
     std::int64_t inside_ = 0;  // arrived and not finished
     std::int64_t sent_ = 0;
     std::int64_t lost_ = 0;
+    std::function<void(const EndedPass&)> watcher_;
     Gateway gateway_;
     FrontendMetrics frontend_;
     TrafficLog log_;

@@ -153,6 +153,9 @@ void Fleet::complete_pass(std::uint32_t engine) {
     finished_.clear();
     const ForwardPass pass = slots_[engine].engine.end_pass(now_, handed_over_, finished_);
     report(slots_[engine], pass);
+    if (watcher_)
+        watcher_({now_, replicas_[slots_[engine].replica].worker_id, slots_[engine].engine, pass,
+                  handed_over_, finished_});
     if (config_.frontend_metrics) measure_tokens(slots_[engine], pass);
     for (Request& r : handed_over_) {
         if (config_.mode == Mode::prefill) {
