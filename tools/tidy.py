@@ -34,6 +34,7 @@ PURE = {
     "report": {"plan", "model", "wire", "core"},
     "backtest": {"forecast", "wire", "core"},
     "usage": {"backtest", "wire", "core"},
+    "estimate": {"usage", "plan", "model", "backtest", "wire", "core"},
 }
 _ADAPTER = {"port", "net", "core", "wire"}
 EDGE = {

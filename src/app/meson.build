@@ -22,7 +22,7 @@ app_models_units = custom_target(command: unify, output: units.format('app_model
 app_models_lib = static_library('app_models', app_models_units, kwargs: app_settings, dependencies: [app_config_dep, json_dep, spdlog_dep])
 app_models_dep = declare_dependency(link_with: app_models_lib, dependencies: [app_config_dep, spdlog_dep])
 
-app_uses = [app_models_dep, replay_dep, report_dep, trial_dep, usage_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
+app_uses = [app_models_dep, replay_dep, report_dep, trial_dep, usage_dep, estimate_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
   runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
 app_serve_src = files(
   'input/mapped_segment.cpp', 'input/temporary_spool.cpp',

@@ -12,21 +12,21 @@ namespace dynaplan::app {
 
 namespace {
 
-usage::Estimate estimate_model(traffic::RangeClient& client, const traffic::HistoryModel& model,
-                               const EstimateRequest& request) {
-    usage::Estimate estimate{.doubts = {usage::Doubt::no_engines}};
+estimate::Estimate estimate_model(traffic::RangeClient& client, const traffic::HistoryModel& model,
+                                  const EstimateRequest& request) {
+    estimate::Estimate row{.doubts = {estimate::Doubt::no_engines}};
     if (model.has_engines) {
         traffic::HistoryQuery query = request.query;
         query.matchers = model.selector(query.matchers);
         const auto history = traffic::read_engine_history(client, query, request.targets);
-        estimate = history ? usage::estimate_of(*history, request.settings)
-                           : usage::Estimate{.doubts = {usage::Doubt::unreadable},
-                                             .warnings = {history.error().message}};
+        row = history ? estimate::estimate_of(*history, request.settings)
+                      : estimate::Estimate{.doubts = {estimate::Doubt::unreadable},
+                                           .warnings = {history.error().message}};
     }
-    estimate.model = model.name;
-    estimate.name_space = model.name_space;
-    estimate.cluster = model.cluster;
-    return estimate;
+    row.model = model.name;
+    row.name_space = model.name_space;
+    row.cluster = model.cluster;
+    return row;
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ Result<ModelEstimates> estimate_models(const EstimateRequest& request) {
             "--period, "
             "--selector, the server's retention and its scrape targets");
 
-    ModelEstimates all{std::vector<usage::Estimate>(models->size()), {}};
+    ModelEstimates all{std::vector<estimate::Estimate>(models->size()), {}};
     std::atomic<std::size_t> next = 0;
     std::atomic<std::size_t> done = 0;
     const auto read = [&]() -> Result<std::set<std::string>> {

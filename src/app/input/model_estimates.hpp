@@ -3,8 +3,8 @@
 
 #include <vector>
 
+#include "estimate/estimate.hpp"
 #include "traffic/models/history_engines.hpp"
-#include "usage/estimate.hpp"
 
 namespace dynaplan::app {
 
@@ -12,11 +12,11 @@ struct EstimateRequest {
     traffic::RangeServer server{};
     traffic::HistoryQuery query{};
     traffic::EngineTargets targets{};
-    usage::EstimateSettings settings{};
+    estimate::EstimateSettings settings{};
 };
 
 struct ModelEstimates {
-    std::vector<usage::Estimate> models;
+    std::vector<estimate::Estimate> models;
     std::vector<std::string> warnings;  // of the server
 };
 

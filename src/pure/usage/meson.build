@@ -1,6 +1,5 @@
 usage_units = custom_target(command: unify, output: units.format('usage').split(),
-  input: files('coarse_hour.cpp', 'estimate.cpp', 'estimate_json.cpp', 'estimate_page.cpp', 'replica_capacity.cpp',
-    'ledger_record.cpp', 'summary.cpp', 'summary_json.cpp', 'usage.cpp', 'decision_history.cpp', 'time_range.cpp',
+  input: files('coarse_hour.cpp', 'ledger_record.cpp', 'summary.cpp', 'summary_json.cpp', 'usage.cpp', 'decision_history.cpp', 'time_range.cpp',
     'baseline.cpp', 'baseline_record.cpp', 'earlier_fleet.cpp', 'period_series.cpp', 'saving.cpp', 'saving_json.cpp'))
 usage_lib = static_library('usage', usage_units, override_options: numeric_options,
   include_directories: pure, implicit_include_directories: false, dependencies: [backtest_dep, zlib_dep])

@@ -14,7 +14,7 @@
 #include "app/input/model_estimates.hpp"
 #include "app/input/prometheus_history.hpp"
 #include "core/plural.hpp"
-#include "usage/estimate_json.hpp"
+#include "estimate/estimate_json.hpp"
 
 namespace dynaplan::app {
 
@@ -31,7 +31,7 @@ struct EstimateOptions {
     std::optional<double> itl_ms;
     std::int64_t step_s = 60;
     int min_replicas = 1;
-    usage::EstimateSettings settings;
+    estimate::EstimateSettings settings;
     WhatIfFlags what_ifs;
     std::optional<std::string> html;
     bool json = false;
@@ -129,20 +129,21 @@ int run_estimate(const EstimateOptions& options) {
         return tell_failure("estimate", options.url + ": " + found.error().message,
                             interrupted() ? exit_code::interrupted : exit_code::failed);
     tell_lines("warning: ", found->warnings);
-    for (const usage::Estimate& model : found->models) {
+    for (const estimate::Estimate& model : found->models) {
         for (const std::string& warning : model.warnings)
-            tell_lines("warning: ", {terminal_text(usage::label_of(model, found->models) + ": " + warning)});
+            tell_lines("warning: ",
+                       {terminal_text(estimate::label_of(model, found->models) + ": " + warning)});
     }
-    const std::string json = usage::estimate_json(found->models, request->settings, request->query.period);
+    const std::string json = estimate::estimate_json(found->models, request->settings, request->query.period);
     const std::string table = estimate_text(ordered_json::parse(json), options);
     print_output(options.json ? json + '\n' : table);
     if (options.html) {
-        if (const auto written = write_in_place(*options.html, usage::estimate_page(found->models, table));
+        if (const auto written = write_in_place(*options.html, estimate::estimate_page(found->models, table));
             !written)
             return tell_failure("estimate", written.error().message);
     }
-    const auto is_unreadable = [](const usage::Estimate& model) {
-        return model.doubts.contains(usage::Doubt::unreadable);
+    const auto is_unreadable = [](const estimate::Estimate& model) {
+        return model.doubts.contains(estimate::Doubt::unreadable);
     };
     return std::ranges::all_of(found->models, is_unreadable) ? exit_code::failed : exit_code::done;
 }

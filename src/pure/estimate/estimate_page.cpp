@@ -1,11 +1,11 @@
 #include <algorithm>
 #include <cmath>
 
-#include "usage/estimate_json.hpp"
+#include "estimate/estimate_json.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/step/figures.hpp"
 
-namespace dynaplan::usage {
+namespace dynaplan::estimate {
 
 namespace {
 
@@ -112,4 +112,4 @@ the <b class="advised">replicas with Dynaplan</b>. A point is the highest value 
     return page + "</html>\n";
 }
 
-}  // namespace dynaplan::usage
+}  // namespace dynaplan::estimate

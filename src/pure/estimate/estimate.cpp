@@ -1,4 +1,4 @@
-#include "usage/estimate.hpp"
+#include "estimate/estimate.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -6,10 +6,10 @@
 #include "backtest/baselines.hpp"
 #include "core/config.hpp"
 #include "core/text.hpp"
-#include "usage/replica_capacity.hpp"
+#include "estimate/replica_capacity.hpp"
 #include "usage/usage.hpp"
 
-namespace dynaplan::usage {
+namespace dynaplan::estimate {
 
 namespace {
 
@@ -29,7 +29,7 @@ public:
     // What the fleet did, and the doubts that follow from that alone.
     [[nodiscard]] Estimate measured() const {
         Estimate e{.warnings = history_.warnings,
-                   .hours = static_cast<double>(known_.size()) * step_s() / hour_s,
+                   .hours = static_cast<double>(known_.size()) * step_s() / usage::hour_s,
                    .ttft_s = history_.ttft.target,
                    .itl_s = history_.itl.target,
                    .startup_s = startup_s()};
@@ -49,7 +49,7 @@ public:
                 overloaded += requests;
         }
         if (!known_.empty())
-            e.actual = {gpu_s / hour_s, judged > 0.0 ? std::optional{in_time / judged} : std::nullopt};
+            e.actual = {gpu_s / usage::hour_s, judged > 0.0 ? std::optional{in_time / judged} : std::nullopt};
         e.doubts = doubts_of(e, judged, overloaded);
         return e;
     }
@@ -60,7 +60,7 @@ public:
         backtest::Series series;
         backtest::Advice advice;
     };
-    [[nodiscard]] std::optional<Advised> advised(const WhatIf& what_if,
+    [[nodiscard]] std::optional<Advised> advised(const usage::WhatIf& what_if,
                                                  std::optional<double> attained) const {
         Advised a;
         a.series.attainment = what_if.slo_attainment.value_or(settings_.slo_attainment) / 100.0;
@@ -80,9 +80,9 @@ public:
         double gpu_s = a.advice.sums.more_gpu_s;
         for (const backtest::Series::Point& point : a.series.points)
             gpu_s += point.step.gpus * point.step.seconds;
-        a.figures = {gpu_s / hour_s, history_.ttft.target || history_.itl.target
-                                         ? std::optional{a.advice.sums.attainment}
-                                         : std::nullopt};
+        a.figures = {gpu_s / usage::hour_s, history_.ttft.target || history_.itl.target
+                                                ? std::optional{a.advice.sums.attainment}
+                                                : std::nullopt};
         return a;
     }
 
@@ -254,11 +254,11 @@ Estimate estimate_of(const wire::EngineHistory& history, const EstimateSettings&
     e.advised = advised->figures;
     add_doubts(*advised, e);
     model.draw(*advised, e);
-    for (const WhatIf& what_if : settings.what_ifs) {
+    for (const usage::WhatIf& what_if : settings.what_ifs) {
         const auto other = model.advised(what_if, attained);
         e.what_ifs.push_back(other ? std::optional{other->figures} : std::nullopt);
     }
     return e;
 }
 
-}  // namespace dynaplan::usage
+}  // namespace dynaplan::estimate

@@ -1,4 +1,4 @@
-#include "usage/estimate_json.hpp"
+#include "estimate/estimate_json.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -6,7 +6,7 @@
 #include "wire/base/date_time.hpp"
 #include "wire/step/figures.hpp"
 
-namespace dynaplan::usage {
+namespace dynaplan::estimate {
 
 namespace {
 
@@ -136,4 +136,4 @@ std::string estimate_json(std::span<const Estimate> all, const EstimateSettings&
     return text;
 }
 
-}  // namespace dynaplan::usage
+}  // namespace dynaplan::estimate

@@ -10,7 +10,7 @@
 
 #include "wire/metrics/engine_history.hpp"
 
-namespace dynaplan::usage {
+namespace dynaplan::estimate {
 
 struct ReplicaCapacity {
     double per_prompt_token = 0.0;  // replica-seconds
@@ -32,4 +32,4 @@ struct ReplicaCapacity {
 [[nodiscard]] std::optional<ReplicaCapacity> capacity_of(std::span<const wire::EngineStep>,
                                                          double error_budget, double slack);
 
-}  // namespace dynaplan::usage
+}  // namespace dynaplan::estimate

@@ -1,4 +1,4 @@
-#include "usage/replica_capacity.hpp"
+#include "estimate/replica_capacity.hpp"
 
 #include <algorithm>
 #include <array>
@@ -6,7 +6,7 @@
 #include <functional>
 #include <vector>
 
-namespace dynaplan::usage {
+namespace dynaplan::estimate {
 
 namespace {
 
@@ -206,4 +206,4 @@ std::optional<ReplicaCapacity> capacity_of(std::span<const EngineStep> steps, do
                            .speed_changed = line.speed_changed};
 }
 
-}  // namespace dynaplan::usage
+}  // namespace dynaplan::estimate

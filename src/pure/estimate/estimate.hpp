@@ -11,7 +11,7 @@
 #include "usage/what_if.hpp"
 #include "wire/metrics/engine_history.hpp"
 
-namespace dynaplan::usage {
+namespace dynaplan::estimate {
 
 struct EstimateSettings {
     double slo_attainment = 99.0;
@@ -19,7 +19,7 @@ struct EstimateSettings {
     std::optional<double> startup_s{};  // these two outrank what was measured
     std::optional<double> replica_gpus{};
     bool has_targets = false;  // both; otherwise the latencies must stay as they are
-    std::vector<WhatIf> what_ifs{};
+    std::vector<usage::WhatIf> what_ifs{};
 };
 
 // Why an estimate can be wrong.
@@ -82,4 +82,4 @@ struct Estimate {
 // Leaves the names empty.
 [[nodiscard]] Estimate estimate_of(const wire::EngineHistory&, const EstimateSettings&);
 
-}  // namespace dynaplan::usage
+}  // namespace dynaplan::estimate

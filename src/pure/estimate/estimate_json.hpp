@@ -4,10 +4,10 @@
 #include <span>
 #include <string>
 
-#include "usage/estimate.hpp"
+#include "estimate/estimate.hpp"
 #include "wire/trace/history_scope.hpp"
 
-namespace dynaplan::usage {
+namespace dynaplan::estimate {
 
 // With the namespace and the cluster, where they tell it from another model of this name.
 [[nodiscard]] std::string label_of(const Estimate&, std::span<const Estimate> all);
@@ -19,4 +19,4 @@ namespace dynaplan::usage {
 // One file without scripts. `table` is shown above the charts, as it is.
 [[nodiscard]] std::string estimate_page(std::span<const Estimate>, const std::string& table);
 
-}  // namespace dynaplan::usage
+}  // namespace dynaplan::estimate
