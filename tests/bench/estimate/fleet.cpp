@@ -87,8 +87,12 @@ trial::Setup setup_of(const Options& o) {
 // Finds the series of an engine for each of its passes.
 class Engines {
 public:
-    Engines(sim::Fleet& fleet, const Options& o) : kv_tokens_{static_cast<double>(o.engine.max_kv_tokens)} {
+    Engines(sim::Fleet& fleet, const Options& o)
+        : kv_tokens_{static_cast<double>(o.engine.max_kv_tokens)}, has_two_roles_{o.replicas.prefill > 0} {
         fleet.watch_passes([this](const sim::EndedPass& pass) { of(pass.worker_id).add(pass); });
+    }
+    void join(const EngineJoined& joined) {
+        if (has_two_roles_ && joined.role == Role::decode) of(joined.engine.worker_id).set_decodes_only();
     }
     VllmSeries& of(const std::string& worker) {
         return series_.try_emplace(worker, kv_tokens_).first->second;
@@ -96,6 +100,7 @@ public:
 
 private:
     double kv_tokens_;
+    bool has_two_roles_;
     std::unordered_map<std::string, VllmSeries> series_;
 };
 
@@ -119,6 +124,7 @@ public:
                 pods_, [&](const Pod& p) { return p.role == joined->role && p.worker.empty(); });
             DYNAPLAN_ASSERT(pod != pods_.end());
             pod->worker = joined->engine.worker_id;
+            engines_.join(*joined);
         } else if (const auto* left = std::get_if<EngineLeft>(&event.body)) {
             for (Pod& pod : pods_) pod.leaving = pod.leaving || pod.worker == left->engine.worker_id;
         }
@@ -204,6 +210,7 @@ public:
             const std::string& id = joined->engine.worker_id;
             readers_.try_emplace(
                 id, wire::EngineReaderOptions{id, joined->role, planner_.config().mode == Mode::agg});
+            engines_.join(*joined);
             const auto kv_tokens = joined->capabilities.max_kv_tokens;
             joined->capabilities = {};
             joined->capabilities.max_kv_tokens = kv_tokens;

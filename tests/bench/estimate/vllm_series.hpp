@@ -19,6 +19,8 @@ class VllmSeries {
 public:
     explicit VllmSeries(double kv_tokens) : kv_tokens_{kv_tokens} {}
 
+    void set_decodes_only() { decodes_only_ = true; }
+
     void add(const sim::EndedPass& ended) {
         const ScheduledRequests& s = ended.pass.scheduled;
         const auto batch = static_cast<double>(s.num_decode_requests);
@@ -35,6 +37,9 @@ public:
             prompt_tokens_ = computing_ + cached_;
             prefill_s_ = prefilling_s_;
         }
+        // A decode engine gets the whole request, and counts its first token again.
+        for (; decodes_only_ && admitted_ < ended.engine.started(); ++admitted_)
+            ttft_.observe(ended.pass.wall_time);
         for (const sim::Request& r : ended.handed_over) end(r);
         for (const sim::Request& r : ended.finished) end(r);
         running_ = static_cast<double>(ended.engine.num_running());
@@ -107,16 +112,19 @@ private:
 
     void end(const sim::Request& r) {
         ended_ += 1.0;
+        if (decodes_only_) prompt_tokens_ += static_cast<double>(r.isl);
         if (r.generated > 1)
             request_itl_.observe((r.last_token - r.first_token).count() /
                                  static_cast<double>(r.generated - 1));
     }
 
     double kv_tokens_;
+    bool decodes_only_ = false;
     // vLLM's bounds, without the far ones.
     Histogram ttft_{"time_to_first_token_seconds", {0.06, 0.1, 0.25, 0.5, 0.75, 1.0, 2.5, 5.0, 7.5, 10.0}};
     Histogram request_itl_{"request_time_per_output_token_seconds",
                            {0.01, 0.025, 0.05, 0.075, 0.1, 0.15, 0.2}};
+    std::int64_t admitted_ = 0;
     double passes_ = 0.0;
     double itl_count_ = 0.0;
     double itl_s_ = 0.0;
