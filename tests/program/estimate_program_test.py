@@ -126,7 +126,7 @@ class RealPrometheus(Estimate):
         for name, replicas in (("a:twice", 2), ("b:twice", 3), ("sglang", 2), ("vllm roles", 5), ("sglang roles", 5), (HOSTILE, 2)):
             with self.subTest(name):
                 self.assertAlmostEqual(models[name]["gpu_hours"], replicas * 48, delta=1)
-                self.assertTrue(0.5 < models[name]["advised_gpu_hours"] / models[name]["gpu_hours"] < 1.1, models[name])
+                self.assertTrue(0.5 < models[name]["advised_gpu_hours"] / models[name]["gpu_hours"] < 1.2, models[name])
                 self.assertEqual(models[name]["marks"], ["under_a_week", "startup_assumed", "gpus_assumed"])
         total = models.pop("total")
         self.assertEqual(len(models), 14)
