@@ -118,8 +118,9 @@ foreach name : ['report_program_test', 'simulate_program_test']
 endforeach
 test('history_program_test', find_program('python3'), suite: 'unit', timeout: 300, depends: dynaplan,
   args: [files('program/history_program_test.py'), dynaplan])
-test('estimate_program_test', find_program('python3'), suite: 'unit', timeout: 300, depends: dynaplan,
-  args: [files('program/estimate_program_test.py'), dynaplan])
+foreach name : ['estimate_program_test', 'estimate_labels_test']
+  test(name, find_program('python3'), suite: 'unit', timeout: 300, depends: dynaplan, args: [files('program/' + name + '.py'), dynaplan])
+endforeach
 subdir('browser')
 subdir('docs')
 subdir('stored')

@@ -49,6 +49,7 @@ def increases(model: Model, names: dict[str, str], rate: float, slowness: float,
     tokens = requests * (model.osl - 1)
     counters = {names["requests"]: requests, "prompt_tokens_total": requests * model.isl, "generation_tokens_total": requests * model.osl,
                 "inter_token_latency_seconds_count": tokens, "inter_token_latency_seconds_sum": tokens * itl}
+    counters["time_to_first_token_seconds_sum"] = requests * ttft * math.exp(0.4 ** 2 / 2)
     for name, bounds, median, deviation, count in (("time_to_first_token_seconds", TTFT_BOUNDS, ttft, 0.4, requests),
                                                    (names["itl"], ITL_BOUNDS, itl, 0.1, tokens if model.engine == "sglang" else requests)):
         counters |= {f"{name}_bucket {bound}": count * share_within(bound, median, deviation) for bound in bounds}
@@ -91,6 +92,6 @@ def following(rate: Callable[[float], float], replica_rps: float) -> Callable[[f
 
 
 def sample_models() -> list[Model]:
-    """Those of the README: a fixed fleet, one that an autoscaler keeps at about the load that Dynaplan would, and a small one."""
+    """A fixed fleet, one that an autoscaler keeps at about the load that Dynaplan would, and a small one."""
     return [Model("chat", daily(16), lambda _: 6, gpus=2), Model("code", daily(9), following(daily(9), 2.3), gpus=1),
             Model("summ", daily(1.5, 0.5), lambda _: 1, gpus=1)]

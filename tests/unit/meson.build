@@ -1,5 +1,6 @@
 # One binary per layer, linking only what the layer may use.
-foreach layer : ['core', 'wire', 'model', 'forecast', 'profile', 'decision', 'global', 'plan', 'sim', 'trial', 'replay', 'report', 'budget', 'backtest', 'usage']
+foreach layer : ['core', 'wire', 'model', 'forecast', 'profile', 'decision', 'global', 'plan', 'sim', 'trial', 'replay', 'report', 'budget', 'backtest', 'usage',
+    'estimate']
   subdir(layer)
 endforeach
 foreach layer : ['port', 'schedule', 'net', 'bus', 'discovery', 'traffic', 'connector', 'observe', 'runtime']

@@ -15,14 +15,13 @@ namespace {
 estimate::Estimate estimate_model(traffic::RangeClient& client, const traffic::HistoryModel& model,
                                   const EstimateRequest& request) {
     estimate::Estimate row{.doubts = {estimate::Doubt::no_engines}};
-    if (model.has_engines) {
-        traffic::HistoryQuery query = request.query;
-        query.matchers = model.selector(query.matchers);
-        const auto history = traffic::read_engine_history(client, query, request.targets);
+    if (!model.pages.empty()) {
+        const auto history = traffic::read_engine_history(client, request.query, model);
         row = history ? estimate::estimate_of(*history, request.settings)
                       : estimate::Estimate{.doubts = {estimate::Doubt::unreadable},
                                            .warnings = {history.error().message}};
     }
+    if (!model.group.name.empty()) row.group = model.group.name + "=" + model.group.value;
     row.model = model.name;
     row.name_space = model.name_space;
     row.cluster = model.cluster;
@@ -38,8 +37,8 @@ Result<ModelEstimates> estimate_models(const EstimateRequest& request) {
     Progress progress;
     progress.show("finding models", 0, 0);
     traffic::RangeClient first{request.server};
-    const auto models =
-        first.connect().and_then([&] { return traffic::list_history_models(first, request.query); });
+    const auto models = first.connect().and_then(
+        [&] { return traffic::list_history_models(first, request.query, request.replica_label); });
     if (!models) return tl::unexpected{models.error()};
     if (models->empty())
         return failure(
@@ -69,6 +68,9 @@ Result<ModelEstimates> estimate_models(const EstimateRequest& request) {
     }
     if (interrupted()) return failure("interrupted");
     all.warnings.assign(warnings.begin(), warnings.end());
+    for (estimate::Estimate& row : all.models) {
+        if (row.advised && !warnings.empty()) row.doubts.insert(estimate::Doubt::data_warning);
+    }
     return all;
 }
 

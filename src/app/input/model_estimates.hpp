@@ -11,7 +11,7 @@ namespace dynaplan::app {
 struct EstimateRequest {
     traffic::RangeServer server{};
     traffic::HistoryQuery query{};
-    traffic::EngineTargets targets{};
+    std::string replica_label{};  // empty: it is found
     estimate::EstimateSettings settings{};
 };
 

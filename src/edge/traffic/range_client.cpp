@@ -76,6 +76,12 @@ tl::expected<wire::RangeAnswer, wire::RangeError> RangeClient::get(std::string t
 }
 
 Result<void> RangeClient::range(const std::string& promql, const TimeGrid& grid, const OnPoint& on_point) {
+    return series(promql, grid, [&on_point](const wire::MetricLabels& labels, const GridPoints& points) {
+        for (const auto& [point, value] : points) on_point(labels, point, value);
+    });
+}
+
+Result<void> RangeClient::series(const std::string& promql, const TimeGrid& grid, const OnSeries& on_series) {
     // Prometheus allows 11,000 points. The limit of 2 days keeps each query quick on a large fleet.
     std::int64_t chunk = std::clamp<std::int64_t>(172'800 / grid.step, 1, 11'000);
     const std::string target =
@@ -93,13 +99,15 @@ Result<void> RangeClient::range(const std::string& promql, const TimeGrid& grid,
             continue;
         }
         for (const wire::RangeSeries& series : answer->series) {
+            GridPoints points;
             for (const wire::RangePoint& p : series.points) {
                 // A caching proxy may round times down to a multiple of the step.
                 const auto point = static_cast<std::int64_t>(
                     std::ceil((p.at - static_cast<double>(grid.time(0))) / static_cast<double>(grid.step)));
                 if (point >= first && point < first + chunk)
-                    on_point(series.labels, static_cast<std::size_t>(point), p.value);
+                    points.emplace_back(static_cast<std::size_t>(point), p.value);
             }
+            if (!points.empty()) on_series(series.labels, points);
         }
         first += chunk;
     }

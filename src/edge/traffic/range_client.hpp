@@ -8,6 +8,8 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "core/result.hpp"
 #include "net/http/http_message.hpp"
@@ -36,9 +38,12 @@ struct TimeGrid {
     [[nodiscard]] std::int64_t time(std::int64_t point) const { return start + (point + 1) * step; }
 };
 
+using GridPoints = std::vector<std::pair<std::size_t, double>>;  // with their values, in time order
+
 class RangeClient {
 public:
     using OnPoint = std::function<void(const wire::MetricLabels&, std::size_t point, double value)>;
+    using OnSeries = std::function<void(const wire::MetricLabels&, const GridPoints&)>;
 
     explicit RangeClient(RangeServer server);
     ~RangeClient();
@@ -49,6 +54,8 @@ public:
     Result<void> connect();
     // Splits the grid to fit the server's limits. Delivers the points of each series in time order.
     Result<void> range(const std::string& promql, const TimeGrid& grid, const OnPoint& on_point);
+    // The same, with a part of one series in each call.
+    Result<void> series(const std::string& promql, const TimeGrid& grid, const OnSeries& on_series);
     // The raw samples of a range selector.
     Result<wire::RangeAnswer> samples(const std::string& promql, std::int64_t time);
 

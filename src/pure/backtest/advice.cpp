@@ -79,4 +79,21 @@ ShadowRun run_default_policy(const Course& course, double allowed_misses) {
     return run_shadow(course, [&policy](const Situation& s) { return policy.replicas(s); });
 }
 
+ShadowRun run_default_policy(const Course& course, double allowed_misses, const LateShare& late_share) {
+    ShadowPolicy policy{course, allowed_misses};
+    const Moment* last = nullptr;
+    double further_work = 0.0;
+    ShadowRun run = run_shadow(course, [&](Situation s) {
+        if (last != nullptr && s.ready > 0.0) {
+            const double further = std::max(0.0, late_share(last->load / s.ready) - s.missed);
+            s.missed += further;
+            further_work += further * last->load * last->seconds;
+        }
+        last = &s.moment;
+        return policy.replicas(s);
+    });
+    if (course.work > 0.0) run.missed += further_work / course.work;
+    return run;
+}
+
 }  // namespace dynaplan::backtest

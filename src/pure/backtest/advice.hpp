@@ -8,4 +8,9 @@ namespace dynaplan::backtest {
 
 [[nodiscard]] ShadowRun run_default_policy(const Course&, double allowed_misses);
 
+// The share of the requests that miss without a queue, by the load of a ready replica.
+using LateShare = std::function<double(double)>;
+// The policy learns of these misses too, and they count in the run.
+[[nodiscard]] ShadowRun run_default_policy(const Course&, double allowed_misses, const LateShare&);
+
 }  // namespace dynaplan::backtest

@@ -2,16 +2,19 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 
-#include "backtest/baselines.hpp"
 #include "core/config.hpp"
 #include "core/text.hpp"
-#include "estimate/replica_capacity.hpp"
-#include "usage/usage.hpp"
+#include "estimate/advised_role.hpp"
 
 namespace dynaplan::estimate {
 
 namespace {
+
+constexpr double seconds_per_hour = 3600.0;
+
+double error_budget_of(const EstimateSettings& settings) { return 1.0 - settings.slo_attainment / 100.0; }
 
 // The history of one model, and the steps in which all of its roles were scraped.
 class MeasuredModel {
@@ -19,7 +22,9 @@ public:
     MeasuredModel(const wire::EngineHistory& history, const EstimateSettings& settings)
         : history_{history},
           settings_{settings},
-          roles_{roles_in(history.role.prefill.steps.empty() ? Mode::agg : Mode::disagg)} {
+          roles_{roles_in(history.role.prefill.steps.empty() ? Mode::agg : Mode::disagg)},
+          ttft_{history, history.ttft, roles_.front(), settings.ttft_s, error_budget_of(settings) / 2.0},
+          itl_{history, history.itl, Role::decode, settings.itl_s, error_budget_of(settings) / 2.0} {
         for (std::size_t i = 0; i < history.role.decode.steps.size(); ++i) {
             if (std::ranges::all_of(roles_, [&](Role role) { return step(role, i).replicas > 0.0; }))
                 known_.push_back(i);
@@ -28,65 +33,91 @@ public:
 
     // What the fleet did, and the doubts that follow from that alone.
     [[nodiscard]] Estimate measured() const {
-        Estimate e{.warnings = history_.warnings,
-                   .hours = static_cast<double>(known_.size()) * step_s() / usage::hour_s,
-                   .ttft_s = history_.ttft.target,
-                   .itl_s = history_.itl.target,
+        Estimate e{.replica_label = history_.replica_label,
+                   .has_copies = history_.has_copies,
+                   .warnings = history_.warnings,
+                   .hours = static_cast<double>(known_.size()) * step_s() / seconds_per_hour,
+                   .ttft_s = ttft_.target_s(),
+                   .itl_s = itl_.target_s(),
                    .startup_s = startup_s()};
-        double gpu_s = 0.0;
-        double judged = 0.0;
-        double in_time = 0.0;
-        double overloaded = 0.0;
-        for (const std::size_t i : known_) {
-            const double requests = step(Role::decode, i).requests * step_s();
-            e.requests += requests;
-            for (const Role role : roles_) gpu_s += step(role, i).replicas * gpus(role) * step_s();
-            if (const std::optional<double> share = late(i)) {
-                judged += requests;
-                in_time += requests * (1.0 - *share);
-            }
-            if (std::ranges::any_of(roles_, [&](Role role) { return is_overloaded(step(role, i)); }))
-                overloaded += requests;
+        if (known_.empty()) {
+            e.doubts = {Doubt::no_engines};
+            return e;
         }
-        if (!known_.empty())
-            e.actual = {gpu_s / usage::hour_s, judged > 0.0 ? std::optional{in_time / judged} : std::nullopt};
-        e.doubts = doubts_of(e, judged, overloaded);
+        double gpu_s = 0.0;
+        for (const Role role : roles_) {
+            e.counted[role] = counted(role);
+            gpu_s += gpus(role) * replica_s(role);
+        }
+        for (const std::size_t i : known_) e.requests += step(Role::decode, i).requests * step_s();
+        e.actual = {gpu_s / seconds_per_hour, attainment()};
+        if (attainment())
+            e.actual_attainment = {std::max(0.0, 1.0 - ttft_.late().max - itl_.late().max),
+                                   1.0 - std::max(ttft_.late().min, itl_.late().min)};
+        e.doubts = doubts_of(e);
         return e;
     }
 
-    struct Advised {
-        FleetFigures figures;
-        PerRole<ReplicaCapacity> capacity;
-        backtest::Series series;
-        backtest::Advice advice;
-    };
-    [[nodiscard]] std::optional<Advised> advised(const usage::WhatIf& what_if,
-                                                 std::optional<double> attained) const {
-        Advised a;
-        a.series.attainment = what_if.slo_attainment.value_or(settings_.slo_attainment) / 100.0;
-        a.series.startup_s = what_if.startup_s.value_or(startup_s());
-        double in_time = 1.0;
+    // Returns false if the engines were late at any load.
+    bool learn() {
+        constexpr double hopeless_late = 0.5;
         for (const Role role : roles_) {
-            const auto found =
-                capacity_of(history_.role[role].steps,
-                            a.series.error_budget() / static_cast<double>(roles_.size()), slack());
-            if (!found) return std::nullopt;
-            a.capacity[role] = *found;
-            in_time *= 1.0 - found->usual_late;
+            const wire::RoleHistory& own = history_.role[role];
+            RoleModel& model = models_[role];
+            model.load = load_of(own, step_s(), kind_of(role),
+                                 {ttft_.target_s(), itl_.target_s(), ttft_.usual_mean_s()});
+            if (role == roles_.front()) model.late.add(ttft_, own, model.load, history_.window_steps);
+            if (role == Role::decode) model.late.add(itl_, own, model.load, history_.window_steps);
+            if (model.incurable() > hopeless_late) return false;
         }
-        add_points(a.capacity, a.series);
-        if (attained >= a.series.attainment) in_time *= 1.0 - keep_largest_fleet(a.series);
-        a.advice = backtest::advise(a.series, {.incurable = 1.0 - in_time});
-        double gpu_s = a.advice.sums.more_gpu_s;
-        for (const backtest::Series::Point& point : a.series.points)
-            gpu_s += point.step.gpus * point.step.seconds;
-        a.figures = {gpu_s / usage::hour_s, history_.ttft.target || history_.itl.target
-                                                ? std::optional{a.advice.sums.attainment}
-                                                : std::nullopt};
-        return a;
+        return true;
     }
 
-    void draw(const Advised& a, Estimate& e) const {
+    [[nodiscard]] PerRole<AdvisedRole> advised(const usage::WhatIf& what_if) const {
+        AdviceTerms terms{step_s(), what_if.slo_attainment.value_or(settings_.slo_attainment),
+                          what_if.startup_s.value_or(startup_s()), settings_.min_replicas};
+        PerRole<AdvisedRole> all;
+        for (const Role role : roles_) {
+            terms.max_replicas = most_replicas(role, models_[role].load.is_bound);
+            all[role] = advise_role(models_[role], known_, terms);
+        }
+        return all;
+    }
+
+    [[nodiscard]] FleetFigures figures_of(const PerRole<AdvisedRole>& all) const {
+        double gpu_steps = 0.0;
+        for (const Role role : roles_)
+            gpu_steps +=
+                gpus(role) * std::accumulate(all[role].replicas.begin(), all[role].replicas.end(), 0.0);
+        return {gpu_steps * step_s() / seconds_per_hour,
+                attainment() ? std::optional{all.prefill.attainment * all.decode.attainment} : std::nullopt};
+    }
+
+    [[nodiscard]] double least_gpu_hours() const {
+        double sum = 0.0;
+        for (const Role role : roles_) sum += settings_.min_replicas * gpus(role);
+        return sum * static_cast<double>(known_.size()) * step_s() / seconds_per_hour;
+    }
+
+    // Sets the range of the cost, and the doubts about the capacity.
+    void add_range(const PerRole<AdvisedRole>& all, Estimate& e) const {
+        constexpr double far_factor = 1.25;
+        constexpr double noticed_factor = 1.1;
+        constexpr double changed_factor = 1.12;
+        for (const Role role : roles_) {
+            const HistoryLoad& load = models_[role].load;
+            const Range own = replica_range(role, all[role]);
+            e.advised_gpu_hours.least += own.least * gpus(role) * step_s() / seconds_per_hour;
+            e.advised_gpu_hours.most += own.most * gpus(role) * step_s() / seconds_per_hour;
+            e.over_seen = std::max(e.over_seen, 1.0 / load.carried);
+            if (load.is_bound) e.doubts.insert(Doubt::capacity_bound);
+            if (load.speed_spread > changed_factor) e.doubts.insert(Doubt::speed_changed);
+        }
+        if (e.over_seen > noticed_factor)
+            e.doubts.insert(e.over_seen > far_factor ? Doubt::far_beyond_seen : Doubt::beyond_seen);
+    }
+
+    void draw(const PerRole<AdvisedRole>& all, Estimate& e) const {
         constexpr std::size_t most_points = 700;
         const std::size_t merged = (known_.back() - known_.front()) / most_points + 1;
         e.chart_start = history_.start + static_cast<std::int64_t>(known_.front()) * history_.step_s;
@@ -94,11 +125,9 @@ public:
         e.chart.resize((known_.back() - known_.front()) / merged + 1);
         for (std::size_t i = 0; i < known_.size(); ++i) {
             ChartPoint sum;
-            for (const Role role : roles_) {
-                const backtest::RoleLoad& own = a.series.points[i].step.role[role];
-                sum = {sum.load + own.load, sum.replicas + own.ready,
-                       sum.advised + a.advice.replicas[role][i]};
-            }
+            for (const Role role : roles_)
+                sum = {sum.load + models_[role].load.load[known_[i]],
+                       sum.replicas + step(role, known_[i]).replicas, sum.advised + all[role].replicas[i]};
             std::optional<ChartPoint>& point = e.chart[(known_[i] - known_.front()) / merged];
             const ChartPoint most = point.value_or(sum);
             point = {std::max(most.load, sum.load), std::max(most.replicas, sum.replicas),
@@ -118,146 +147,170 @@ private:
         return settings_.startup_s.value_or(
             history_.startup_s.value_or(PlannerConfig{}.startup_time.count()));
     }
-    [[nodiscard]] std::optional<double> late(std::size_t i) const {
-        std::optional<double> share;
-        for (const Role role : roles_) {
-            if (const std::optional<double> own = step(role, i).late)
-                share = 1.0 - (1.0 - share.value_or(0.0)) * (1.0 - *own);
-        }
-        return share;
+    // Engines that never decode serve embeddings or a classifier.
+    [[nodiscard]] plan::EngineKind kind_of(Role role) const {
+        const bool decodes =
+            std::ranges::any_of(history_.role.decode.steps, [](const auto& s) { return s.decodes > 0.0; });
+        if (role == Role::prefill || (!decodes && roles_.size() == 1)) return plan::EngineKind::prefill;
+        return roles_.size() > 1 ? plan::EngineKind::decode : plan::EngineKind::aggregated;
     }
-    // The factor by which both latencies may grow.
-    [[nodiscard]] double slack() const {
-        const auto of = [](const wire::LatencyTarget& t) {
-            return t.target && t.delivered ? *t.target / *t.delivered : 1.0;
-        };
-        return settings_.has_targets ? std::min(of(history_.ttft), of(history_.itl)) : 1.0;
+    [[nodiscard]] std::optional<double> attainment() const {
+        if (!ttft_.is_known() && !itl_.is_known()) return std::nullopt;
+        // In an overload, the same requests miss both targets.
+        double late = 0.0;
+        double requests = 0.0;
+        for (std::size_t i = 0; i < std::max(ttft_.windows().size(), itl_.windows().size()); ++i) {
+            const auto window_of = [i](const Latency& l) {
+                return i < l.windows().size() ? l.windows()[i] : Latency::Window{};
+            };
+            const double own = std::max(window_of(ttft_).requests, window_of(itl_).requests);
+            late += own * (1.0 - (1.0 - window_of(ttft_).late) * (1.0 - window_of(itl_).late));
+            requests += own;
+        }
+        return 1.0 - std::min(std::max({late / requests, ttft_.late().min, itl_.late().min}),
+                              ttft_.late().max + itl_.late().max);
     }
 
-    [[nodiscard]] std::set<Doubt> doubts_of(const Estimate& e, double judged, double overloaded) const {
+    [[nodiscard]] CountedRole counted(Role role) const {
+        CountedRole own{
+            {HUGE_VAL, 0.0}, gpus(role), history_.role[role].replica_pods, history_.role[role].replica_ranks};
+        for (const std::size_t i : known_)
+            own.replicas = {std::min(own.replicas.least, step(role, i).replicas),
+                            std::max(own.replicas.most, step(role, i).replicas)};
+        return own;
+    }
+    // With the replicas that were starting, which Dynaplan pays for too.
+    [[nodiscard]] double replica_s(Role role) const {
+        double sum = static_cast<double>(history_.role[role].unseen_starts) * startup_s();
+        for (const std::size_t i : known_)
+            sum += (step(role, i).replicas + step(role, i).starting) * step_s();
+        return sum;
+    }
+
+    // Where a replica is known to carry only what one has carried, a margin on top of that would buy replicas
+    // that nothing has asked for. A fleet that reached the setting has shown that its largest size is enough.
+    [[nodiscard]] double most_replicas(Role role, bool by_carried_load) const {
+        constexpr double no_limit = 1e6;
+        const bool reached = attainment() >= settings_.slo_attainment / 100.0;
+        return by_carried_load && reached ? std::max(settings_.min_replicas, counted(role).replicas.most)
+                                          : no_limit;
+    }
+
+    // At worst, a replica carries only what one has carried.
+    [[nodiscard]] Range replica_range(Role role, const AdvisedRole& advised) const {
+        // For the errors of the capacity and of the shadow, which tends to cost more than a closed loop.
+        constexpr double cheaper_factor = 0.86;
+        constexpr double dearer_factor = 1.1;
+        const HistoryLoad& load = models_[role].load;
+        const auto scaled = [&](double factor, bool by_carried_load) {
+            return scaled_replicas(models_[role], advised, known_, factor, settings_.min_replicas,
+                                   most_replicas(role, by_carried_load));
+        };
+        const double likely = std::accumulate(advised.replicas.begin(), advised.replicas.end(), 0.0);
+        return {std::min(likely, scaled(load.is_bound ? 0.0 : cheaper_factor / load.speed_spread, false)),
+                std::max({likely, scaled(dearer_factor * load.speed_spread, load.is_bound),
+                          scaled(1.0 / load.carried, true)})};
+    }
+
+    [[nodiscard]] std::set<Doubt> doubts_of(const Estimate& e) const {
         constexpr double least_requests = 100.0;
         constexpr double noticed_share = 0.02;  // of the requests
         constexpr double whole_share = 0.9;     // of a time
         constexpr double day_h = 24.0;
-        if (known_.empty()) return {Doubt::no_engines};
-        if (e.requests < least_requests) return {Doubt::idle};
-        if (overloaded > e.requests / 2.0) return {Doubt::always_late};
+        double overloaded = 0.0;
+        for (const std::size_t i : known_) {
+            if (std::ranges::any_of(roles_, [&](Role role) { return is_overloaded(history_.role[role], i); }))
+                overloaded += step(Role::decode, i).requests * step_s();
+        }
+        const bool idle = e.requests < least_requests;
+        if (!idle && overloaded > e.requests / 2.0) return {Doubt::always_late};
         const auto span = static_cast<double>(known_.back() - known_.front() + 1);
         const bool gpus_known = settings_.replica_gpus || std::ranges::all_of(roles_, [&](Role role) {
                                     return history_.role[role].replica_gpus.has_value();
                                 });
+        const bool has_itl =
+            itl_.requests() >= e.requests / 2.0 || kind_of(Role::decode) == plan::EngineKind::prefill;
         std::set<Doubt> doubts;
         for (const auto& [doubt, holds] :
              {std::pair{Doubt::too_short, e.hours < whole_share * day_h},
+              {Doubt::data_warning, !e.warnings.empty()},
+              {Doubt::idle, idle},
               {Doubt::under_a_week, e.hours >= whole_share * day_h && e.hours < whole_share * 7.0 * day_h},
-              {Doubt::latency_unknown, judged < e.requests / 2.0 || !e.ttft_s || !e.itl_s},
-              {Doubt::overloaded, overloaded > noticed_share * e.requests},
+              {Doubt::latency_unknown, !idle && (ttft_.requests() < e.requests / 2.0 || !has_itl)},
+              {Doubt::overloaded, !idle && overloaded > noticed_share * e.requests},
               {Doubt::gaps, static_cast<double>(known_.size()) < whole_share * span},
               {Doubt::startup_assumed, !settings_.startup_s && !history_.startup_s},
+              {Doubt::itl_per_token, itl_.is_per_token()},
               {Doubt::gpus_assumed, !gpus_known}}) {
             if (holds) doubts.insert(doubt);
         }
         return doubts;
     }
 
-    // For a fleet that has reached the setting, its largest size is the maximum. A replica is known to carry
-    // only what it has carried, so a margin on top of that would buy replicas that nothing has asked for.
-    // Returns the share of the requests that were late while the load was above that size.
-    double keep_largest_fleet(backtest::Series& series) const {
-        PerRole<double> most;
-        for (const Role role : roles_)
-            most[role] = std::max(
-                settings_.min_replicas,
-                std::ranges::max(history_.role[role].steps, {}, &wire::EngineStep::replicas).replicas);
-        double requests = 0.0;
-        double late_requests = 0.0;
-        for (std::size_t i = 0; i < known_.size(); ++i) {
-            backtest::Series::Point& point = series.points[i];
-            bool above = false;
-            for (const Role role : roles_) {
-                point.role[role].maximum = most[role];
-                above = above || point.step.role[role].load > most[role];
-                point.step.role[role].load = std::min(point.step.role[role].load, most[role]);
-            }
-            const double own = step(Role::decode, known_[i]).requests;
-            requests += own;
-            if (above) late_requests += own * late(known_[i]).value_or(0.0);
-        }
-        return late_requests / requests;
-    }
-
-    void add_points(const PerRole<ReplicaCapacity>& capacity, backtest::Series& series) const {
-        series.points.reserve(known_.size());
-        std::size_t last = known_.front();
-        for (const std::size_t i : known_) {
-            backtest::Series::Point point{.step = {.seconds = step_s()}, .role = {}};
-            point.gap_s = i > last ? static_cast<double>(i - last - 1) * step_s() : 0.0;
-            for (const Role role : roles_) {
-                point.step.role[role] = {capacity[role].load_of(step(role, i)), step(role, i).replicas};
-                point.step.gpus += step(role, i).replicas * gpus(role);
-                point.role[role] = {.minimum = settings_.min_replicas, .replica_gpus = gpus(role)};
-                // A step does not show its beginning, so an autoscaler gets only the one before it.
-                point.first_load[role] = capacity[role].load_of(step(role, last));
-            }
-            series.points.push_back(point);
-            last = i;
-        }
-    }
-
     const wire::EngineHistory& history_;
     const EstimateSettings& settings_;
     std::span<const Role> roles_;
+    Latency ttft_;
+    Latency itl_;
     std::vector<std::size_t> known_;
+    PerRole<RoleModel> models_;
 };
-
-void add_doubts(const MeasuredModel::Advised& a, Estimate& e) {
-    constexpr double near_factor = 1.25;
-    constexpr double tolerated_budgets = 1.25;
-    e.over_seen = std::max(a.capacity.prefill.over_seen, a.capacity.decode.over_seen);
-    if (e.over_seen > 1.0)
-        e.doubts.insert(e.over_seen > near_factor ? Doubt::far_beyond_seen : Doubt::beyond_seen);
-    if (a.capacity.decode.speed_changed) e.doubts.insert(Doubt::speed_changed);
-    if (1.0 - a.figures.attainment.value_or(1.0) > tolerated_budgets * a.series.error_budget())
-        e.doubts.insert(Doubt::below_setting);
-}
 
 }  // namespace
 
 std::string_view to_string(Doubt doubt) {
-    return enum_name(
-        doubt, {"unreadable", "no_engines", "idle", "always_late", "too_short", "latency_unknown",
-                "overloaded", "speed_changed", "far_beyond_seen", "below_setting", "beyond_seen", "gaps",
-                "under_a_week", "startup_assumed", "gpus_assumed"});
+    return enum_name(doubt, {"unreadable", "no_engines", "always_late", "too_short", "data_warning",
+                             "latency_unknown", "overloaded", "speed_changed", "capacity_bound",
+                             "below_setting", "idle", "gaps", "under_a_week", "startup_assumed",
+                             "itl_per_token", "far_beyond_seen", "beyond_seen", "gpus_assumed"});
 }
 
 std::string_view to_string(Confidence confidence) {
     return enum_name(confidence, {"none", "low", "medium", "high"});
 }
 
+std::optional<Range> Estimate::saving() const {
+    if (!actual || !advised || actual->gpu_hours <= 0.0) return std::nullopt;
+    return Range{1.0 - advised_gpu_hours.most / actual->gpu_hours,
+                 1.0 - advised_gpu_hours.least / actual->gpu_hours};
+}
+
 Confidence Estimate::confidence() const {
+    constexpr double narrow_share = 0.2;
+    constexpr double wide_share = 0.35;
     const Doubt worst = doubts.empty() ? Doubt::gpus_assumed : *doubts.begin();
-    if (worst <= Doubt::always_late) return Confidence::none;
-    if (worst <= Doubt::below_setting) return Confidence::low;
-    return worst <= Doubt::startup_assumed ? Confidence::medium : Confidence::high;
+    const std::optional<Range> range = saving();
+    if (worst <= Doubt::always_late || !range) return Confidence::none;
+    const double width = range->most - range->least;
+    if (worst <= Doubt::below_setting || width > wide_share) return Confidence::low;
+    return worst <= Doubt::itl_per_token || width > narrow_share ? Confidence::medium : Confidence::high;
 }
 
 Estimate estimate_of(const wire::EngineHistory& history, const EstimateSettings& settings) {
-    const MeasuredModel model{history, settings};
+    constexpr double tolerated_budgets = 2.0;  // the shadow misses more than a closed loop does
+    MeasuredModel model{history, settings};
     Estimate e = model.measured();
-    if (e.confidence() == Confidence::none) return e;
-    const std::optional<double> attained = e.actual.value_or(FleetFigures{}).attainment;
-    const auto advised = model.advised({}, attained);
-    if (!advised) {
+    if (e.doubts.contains(Doubt::no_engines) || e.doubts.contains(Doubt::always_late)) return e;
+    if (e.doubts.contains(Doubt::idle)) {
+        const FleetFigures least{model.least_gpu_hours()};
+        e.advised = least;
+        e.advised_gpu_hours = {least.gpu_hours, least.gpu_hours};
+        e.what_ifs.assign(settings.what_ifs.size(), least);
+        return e;
+    }
+    if (!model.learn()) {
         e.doubts = {Doubt::always_late};
         return e;
     }
-    e.advised = advised->figures;
-    add_doubts(*advised, e);
-    model.draw(*advised, e);
-    for (const usage::WhatIf& what_if : settings.what_ifs) {
-        const auto other = model.advised(what_if, attained);
-        e.what_ifs.push_back(other ? std::optional{other->figures} : std::nullopt);
-    }
+    const PerRole<AdvisedRole> advised = model.advised({});
+    const FleetFigures figures = model.figures_of(advised);
+    e.advised = figures;
+    if (1.0 - figures.attainment.value_or(1.0) > tolerated_budgets * error_budget_of(settings))
+        e.doubts.insert(Doubt::below_setting);
+    model.add_range(advised, e);
+    model.draw(advised, e);
+    for (const usage::WhatIf& what_if : settings.what_ifs)
+        e.what_ifs.push_back(model.figures_of(model.advised(what_if)));
     return e;
 }
 

@@ -14,11 +14,12 @@
 namespace dynaplan::estimate {
 
 struct EstimateSettings {
+    std::optional<double> ttft_s{};  // empty: the latency that the engines deliver
+    std::optional<double> itl_s{};
     double slo_attainment = 99.0;
     double min_replicas = 1.0;
     std::optional<double> startup_s{};  // these two outrank what was measured
     std::optional<double> replica_gpus{};
-    bool has_targets = false;  // both; otherwise the latencies must stay as they are
     std::vector<usage::WhatIf> what_ifs{};
 };
 
@@ -26,18 +27,21 @@ struct EstimateSettings {
 enum class Doubt : std::uint8_t {
     unreadable,  // these withhold it,
     no_engines,
-    idle,
     always_late,
     too_short,  // these make the confidence low,
+    data_warning,
     latency_unknown,
     overloaded,
     speed_changed,
-    far_beyond_seen,
+    capacity_bound,
     below_setting,
-    beyond_seen,  // these medium,
+    idle,  // these at most medium,
     gaps,
     under_a_week,
     startup_assumed,
+    itl_per_token,
+    far_beyond_seen,  // these widen its range,
+    beyond_seen,
     gpus_assumed  // and this changes only the unit
 };
 std::string_view to_string(Doubt);
@@ -45,9 +49,22 @@ std::string_view to_string(Doubt);
 enum class Confidence : std::uint8_t { none, low, medium, high };
 std::string_view to_string(Confidence);
 
+struct Range {
+    double least = 0.0;
+    double most = 0.0;
+};
+
 struct FleetFigures {
     double gpu_hours = 0.0;
     std::optional<double> attainment{};
+};
+
+// What was counted as the replicas of a role.
+struct CountedRole {
+    Range replicas{};   // that served
+    double gpus = 1.0;  // of one replica, like the next two
+    std::size_t pods = 1;
+    std::size_t ranks = 1;
 };
 
 // In replicas, as sums over the roles. It stands for the highest values of some steps.
@@ -61,6 +78,10 @@ struct Estimate {
     std::string model{};
     std::string name_space{};
     std::string cluster{};
+    std::string group{};  // a label with its value, if only that tells it from another fleet
+    std::string replica_label{};
+    bool has_copies = false;
+    PerRole<std::optional<CountedRole>> counted{};
     std::set<Doubt> doubts{};
     std::vector<std::string> warnings{};
     double hours = 0.0;  // with data
@@ -68,14 +89,19 @@ struct Estimate {
     std::optional<double> ttft_s{};
     std::optional<double> itl_s{};
     double startup_s = 0.0;
-    double over_seen = 1.0;  // as in ReplicaCapacity
+    double over_seen = 1.0;  // the capacity of a replica over the most that one has carried
     std::optional<FleetFigures> actual{};
+    std::optional<Range> actual_attainment{};  // as far as the buckets of the histograms tell
     std::optional<FleetFigures> advised{};
-    std::vector<std::optional<FleetFigures>> what_ifs{};
+    Range advised_gpu_hours{};
+    std::vector<FleetFigures> what_ifs{};
     std::int64_t chart_start = 0;  // Unix seconds
     std::int64_t chart_step_s = 0;
     std::vector<std::optional<ChartPoint>> chart{};
 
+    // Shares of today's GPU-hours. Empty without an estimate.
+    [[nodiscard]] std::optional<Range> saving() const;
+    // By the width of that range, and by the doubts.
     [[nodiscard]] Confidence confidence() const;
 };
 

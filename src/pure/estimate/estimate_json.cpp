@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "estimate/monotone.hpp"
+#include "estimate/notes.hpp"
 #include "wire/base/date_time.hpp"
-#include "wire/step/figures.hpp"
 
 namespace dynaplan::estimate {
 
@@ -15,6 +16,23 @@ void write_fleet(wire::JsonWriter& w, const std::string& prefix, const std::opti
     w.member_or_null(prefix + "attainment", fleet ? fleet->attainment : std::nullopt);
 }
 
+void write_range(wire::JsonWriter& w, const std::string& name, const std::optional<Range>& range) {
+    w.member_or_null(name + "_min", range ? std::optional{range->least} : std::nullopt);
+    w.member_or_null(name + "_max", range ? std::optional{range->most} : std::nullopt);
+}
+
+void write_counted(wire::JsonWriter& w, const Estimate& e) {
+    w.member("counted", counted_text(e)).member("replica_label", e.replica_label).key("roles").begin_object();
+    for (const Role role : all_roles) {
+        const std::optional<CountedRole>& own = e.counted[role];
+        if (!own) continue;
+        write_range(w.key(to_string(role)).begin_object(), "replicas", own->replicas);
+        w.member("gpus_per_replica", own->gpus).member("pods_per_replica", static_cast<double>(own->pods));
+        w.member("ranks_per_replica", static_cast<double>(own->ranks)).end_object();
+    }
+    w.end_object();
+}
+
 void write_figures(wire::JsonWriter& w, const Estimate& e, const EstimateSettings& settings) {
     w.member("requests", std::round(e.requests));
     write_fleet(w, "", e.actual);
@@ -23,86 +41,69 @@ void write_figures(wire::JsonWriter& w, const Estimate& e, const EstimateSetting
     w.member_or_null(
         "saved_gpu_hours_ratio",
         compared ? std::optional{1.0 - e.advised->gpu_hours / e.actual->gpu_hours} : std::nullopt);
+    write_range(w, "attainment", e.actual_attainment);
+    write_range(w, "advised_gpu_hours", e.advised ? std::optional{e.advised_gpu_hours} : std::nullopt);
+    write_range(w, "saved_gpu_hours_ratio", e.saving());
+    w.member("saving_is_bound", e.doubts.contains(Doubt::capacity_bound));
     w.member("confidence", to_string(e.confidence())).key("what_if").begin_array();
     for (std::size_t i = 0; i < settings.what_ifs.size(); ++i) {
         settings.what_ifs[i].write_members(w.begin_object());
-        write_fleet(w, "", i < e.what_ifs.size() ? e.what_ifs[i] : std::nullopt);
+        write_fleet(w, "", i < e.what_ifs.size() ? std::optional{e.what_ifs[i]} : std::nullopt);
         w.end_object();
     }
     w.end_array();
 }
 
-// `share` is that of this fleet in the requests of the sum.
-void add_fleet(std::optional<FleetFigures>& sum, const FleetFigures& fleet, double share) {
-    if (!sum) {
-        sum = fleet;
-        return;
+// Each fleet's attainment counts by its requests. One that is unknown makes that of the sum unknown.
+class FleetSum {
+public:
+    void add(const FleetFigures& fleet, double requests, bool is_idle) {
+        gpu_hours_ += fleet.gpu_hours;
+        if (fleet.attainment) attainment_.add(*fleet.attainment, requests);
+        is_known_ = is_known_ && (fleet.attainment || is_idle);
     }
-    sum->gpu_hours += fleet.gpu_hours;
-    sum->attainment = sum->attainment && fleet.attainment
-                          ? std::optional{std::lerp(*sum->attainment, *fleet.attainment, share)}
-                          : std::nullopt;
-}
+    [[nodiscard]] FleetFigures figures() const {
+        return {gpu_hours_,
+                is_known_ && attainment_.weight > 0.0 ? std::optional{attainment_.value} : std::nullopt};
+    }
+
+private:
+    double gpu_hours_ = 0.0;
+    Weighted attainment_;
+    bool is_known_ = true;
+};
 
 // Of the models that have an estimate.
 Estimate total_of(std::span<const Estimate> all, std::size_t what_ifs) {
     Estimate total;
-    total.what_ifs.resize(what_ifs);
+    FleetSum actual;
+    FleetSum advised;
+    std::vector<FleetSum> others(what_ifs);
+    Weighted least;
+    Weighted most;
     for (const Estimate& e : all) {
         if (!e.actual || !e.advised) continue;
+        const bool is_idle = e.doubts.contains(Doubt::idle);
         total.requests += e.requests;
         total.doubts.insert(e.doubts.begin(), e.doubts.end());
-        const double share = e.requests / total.requests;
-        add_fleet(total.actual, *e.actual, share);
-        add_fleet(total.advised, *e.advised, share);
-        for (std::size_t i = 0; i < what_ifs; ++i)
-            add_fleet(total.what_ifs[i], e.what_ifs[i].value_or(*e.advised), share);
+        total.advised_gpu_hours.least += e.advised_gpu_hours.least;
+        total.advised_gpu_hours.most += e.advised_gpu_hours.most;
+        actual.add(*e.actual, e.requests, is_idle);
+        advised.add(*e.advised, e.requests, is_idle);
+        for (std::size_t i = 0; i < what_ifs; ++i) others[i].add(e.what_ifs[i], e.requests, is_idle);
+        if (!e.actual_attainment) continue;
+        least.add(e.actual_attainment->least, e.requests);
+        most.add(e.actual_attainment->most, e.requests);
     }
-    if (!total.actual) total.doubts = {Doubt::no_engines};
+    if (actual.figures().gpu_hours <= 0.0) return {.doubts = {Doubt::no_engines}};
+    total.actual = actual.figures();
+    total.advised = advised.figures();
+    if (actual.figures().attainment) total.actual_attainment = {least.value, most.value};
+    for (const FleetSum& other : others) total.what_ifs.push_back(other.figures());
     return total;
 }
 
 }  // namespace
-
-std::string label_of(const Estimate& e, std::span<const Estimate> all) {
-    const auto differs_in = [&](std::string Estimate::*part) {
-        return std::ranges::any_of(
-            all, [&](const Estimate& other) { return other.model == e.model && other.*part != e.*part; });
-    };
-    std::string label;
-    for (const auto part : {&Estimate::cluster, &Estimate::name_space}) {
-        if (differs_in(part)) label.append(e.*part).append(":");
-    }
-    return label + (e.model.empty() ? "(unnamed)" : e.model);
-}
-
-std::string note_of(Doubt doubt, const Estimate& e) {
-    switch (doubt) {
-        case Doubt::unreadable: return "its metrics could not be read; see the warning";
-        case Doubt::no_engines:
-            return "no engine of this name was scraped; scrape the metrics of its vLLM or SGLang workers";
-        case Doubt::idle: return "it served too few requests for an estimate";
-        case Doubt::always_late:
-            return "it was overloaded or late for most requests, so its real load is unknown; add replicas, "
-                   "or loosen the targets";
-        case Doubt::too_short: return "less than a day is too short for an estimate";
-        case Doubt::latency_unknown: return "a latency histogram is missing, so that target was not checked";
-        case Doubt::overloaded: return "its engines had queues, which hide a part of the load";
-        case Doubt::speed_changed:
-            return "the speed of its engines changed within the period; choose a --period after the change";
-        case Doubt::far_beyond_seen:
-        case Doubt::beyond_seen:
-            return "this assumes that a replica carries " +
-                   wire::brief(std::ceil(100.0 * (e.over_seen - 1.0))) + "% more than one ever did";
-        case Doubt::below_setting: return "with Dynaplan, the attainment would have been below the setting";
-        case Doubt::gaps: return "over a tenth of the time has no data, and counts for neither fleet";
-        case Doubt::under_a_week: return "less than a week can miss a weekly peak";
-        case Doubt::startup_assumed:
-            return "assumed a startup time of " + wire::brief(e.startup_s) + " s; set --startup-time";
-        case Doubt::gpus_assumed: return "assumed 1 GPU for each replica; set --gpus-per-replica";
-    }
-    return {};
-}
 
 std::string estimate_json(std::span<const Estimate> all, const EstimateSettings& settings,
                           const wire::HistoryPeriod& period) {
@@ -122,6 +123,7 @@ std::string estimate_json(std::span<const Estimate> all, const EstimateSettings&
         w.member_or_null("ttft_ms", in_ms(e.ttft_s)).member_or_null("itl_ms", in_ms(e.itl_s));
         w.member_or_null("startup_time_s", e.advised ? std::optional{e.startup_s} : std::nullopt);
         write_figures(w, e, settings);
+        write_counted(w.member("group", e.group), e);
         w.key("marks").begin_array();
         for (const Doubt doubt : e.doubts) w.value(to_string(doubt));
         w.end_array().key("notes").begin_array();

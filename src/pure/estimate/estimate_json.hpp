@@ -9,11 +9,6 @@
 
 namespace dynaplan::estimate {
 
-// With the namespace and the cluster, where they tell it from another model of this name.
-[[nodiscard]] std::string label_of(const Estimate&, std::span<const Estimate> all);
-// A sentence without its full stop.
-[[nodiscard]] std::string note_of(Doubt, const Estimate&);
-
 [[nodiscard]] std::string estimate_json(std::span<const Estimate>, const EstimateSettings&,
                                         const wire::HistoryPeriod&);
 // One file without scripts. `table` is shown above the charts, as it is.

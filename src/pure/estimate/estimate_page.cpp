@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "estimate/estimate_json.hpp"
+#include "estimate/notes.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/step/figures.hpp"
 

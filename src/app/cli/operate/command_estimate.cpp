@@ -15,6 +15,7 @@
 #include "app/input/prometheus_history.hpp"
 #include "core/plural.hpp"
 #include "estimate/estimate_json.hpp"
+#include "estimate/notes.hpp"
 
 namespace dynaplan::app {
 
@@ -27,6 +28,7 @@ struct EstimateOptions {
     std::string period = "14d";
     std::optional<std::string> selector;
     std::optional<std::string> config;
+    std::string replica_label;
     std::optional<double> ttft_ms;
     std::optional<double> itl_ms;
     std::int64_t step_s = 60;
@@ -59,13 +61,10 @@ Result<EstimateRequest> request_of(const EstimateOptions& options) {
     const auto in_seconds = [](std::optional<double> ms) {
         return ms ? std::optional{*ms / 1000.0} : std::nullopt;
     };
-    EstimateRequest request{*server,
-                            *query,
-                            {in_seconds(options.ttft_ms), in_seconds(options.itl_ms),
-                             1.0 - options.settings.slo_attainment / 100.0},
-                            options.settings};
+    EstimateRequest request{*server, *query, options.replica_label, options.settings};
+    request.settings.ttft_s = in_seconds(options.ttft_ms);
+    request.settings.itl_s = in_seconds(options.itl_ms);
     request.settings.min_replicas = options.min_replicas;
-    request.settings.has_targets = options.ttft_ms && options.itl_ms;
     request.settings.what_ifs = *what_ifs;
     return request;
 }
@@ -76,11 +75,31 @@ std::string figures_text(const ordered_json& row, const std::string& prefix) {
     return figure_text(hours) + (attainment ? " at " + share_text(attainment) : "");
 }
 
-// A saving is rounded down, and a loss up.
-std::string saved_text(std::optional<double> ratio) {
-    if (!ratio) return "-";
-    const auto percent = std::llround(std::floor(100.0 * *ratio + 1e-9));
-    return percent < 0 ? fmt::format("loss of {}%", -percent) : fmt::format("{}%", percent);
+// The range is rounded outward. It is a loss only if all of it is.
+std::string saved_text(const ordered_json& row) {
+    constexpr double rounding = 1e-6;
+    const std::optional<double> least = number_at(row, "saved_gpu_hours_ratio_min");
+    const std::optional<double> most = number_at(row, "saved_gpu_hours_ratio_max");
+    if (!least || !most) return "-";
+    const auto low = std::llround(std::floor(100.0 * *least + rounding));
+    const auto high = std::llround(std::ceil(100.0 * *most - rounding));
+    if (row.value("saving_is_bound", false) && low >= 0 && high > low)
+        return fmt::format("at least {}%", low);
+    const auto range = [](long long from, long long to) {
+        return from == to ? fmt::format("{}%", to) : fmt::format("{}% to {}%", from, to);
+    };
+    return high < 0 ? "loss of " + range(-high, -low) : range(low, high);
+}
+
+// A target inside a bucket of a histogram leaves the attainment open.
+std::string attainment_note(const ordered_json& row) {
+    constexpr double noticed_share = 0.005;
+    const std::optional<double> least = number_at(row, "attainment_min");
+    const std::optional<double> most = number_at(row, "attainment_max");
+    if (most.value_or(0.0) - least.value_or(0.0) < noticed_share) return {};
+    return fmt::format(
+        "a target lies inside a bucket of its histogram, so today's attainment may be {} to {}",
+        share_text(least), share_text(most));
 }
 
 TextRow estimate_row(const std::string& name, const ordered_json& row) {
@@ -92,7 +111,7 @@ TextRow estimate_row(const std::string& name, const ordered_json& row) {
                   figure_text(number_at(row, "itl_ms")),
                   figures_text(row, ""),
                   figures_text(row, "advised_"),
-                  saved_text(number_at(row, "saved_gpu_hours_ratio")),
+                  saved_text(row),
                   row.value("confidence", "")};
     for (const ordered_json& entry : row.at("what_if")) cells.push_back(figures_text(entry, ""));
     return cells;
@@ -103,9 +122,12 @@ std::string estimate_text(const ordered_json& all, const EstimateOptions& option
         {"MODEL", "DAYS", "TTFT MS", "ITL MS", "TODAY", "WITH DYNAPLAN", "SAVING", "CONFIDENCE"}};
     for (const ordered_json& entry : all.at("total").at("what_if"))
         rows.front().push_back(what_if_heading(entry));
+    Notes counted;
     Notes notes;
     for (const ordered_json& row : all.at("models")) {
         rows.push_back(estimate_row(row.value("label", ""), row));
+        counted.add(row.value("counted", ""), row.value("label", ""));
+        notes.add(attainment_note(row), row.value("label", ""));
         for (const std::string& note : row.value("notes", std::vector<std::string>{}))
             notes.add(note, row.value("label", ""));
     }
@@ -117,7 +139,8 @@ std::string estimate_text(const ordered_json& all, const EstimateOptions& option
         options.settings.slo_attainment, pluralized(options.min_replicas, "replica"));
     if (!options.ttft_ms || !options.itl_ms)
         text += "Without --ttft and --itl, the targets are the latencies that each model delivers today.\n";
-    return text + notes.lines() + "Period: " + all.value("from", "") + " to " + all.value("to", "") + ".\n";
+    return text + counted.lines() + notes.lines() + "Period: " + all.value("from", "") + " to " +
+           all.value("to", "") + ".\n";
 }
 
 int run_estimate(const EstimateOptions& options) {
@@ -190,6 +213,8 @@ void add_estimate_command(CLI::App& app, int& exit_code) {
     add("--gpus-per-replica", options->settings.replica_gpus, "N",
         "GPUs of a replica (default: measured, or else 1)")
         ->check(within(0.01, 1024.0, ""));
+    add("--replica-label", options->replica_label, "LABEL",
+        "Label whose values are the replicas (default: found in the series)");
     options->what_ifs.add_to(*command);
     add("--row-seconds", options->step_s, "SECONDS", "Step of the queries")
         ->check(within(5.0, 600.0, " s"))

@@ -4,156 +4,228 @@
 #include <utility>
 
 #include "traffic/history_table.hpp"
+#include "traffic/models/history_checks.hpp"
 #include "traffic/models/history_latency.hpp"
+#include "traffic/models/history_models.hpp"
+#include "traffic/models/history_pods.hpp"
 
 namespace dynaplan::traffic {
 
 namespace {
 
 using wire::EngineStep;
+using ByServer = FleetReader::ByServer;
 
-// The metrics of the model select its decode engines if a label tells the roles apart.
-HistoryMetrics metrics_of_role(HistoryMetrics m, const std::string& matchers, Role role) {
-    if (role == Role::prefill && m.has_labelled_roles) m.matchers = matchers + R"(,engine_type="prefill")";
-    return m;
-}
+// Reads the steps of all roles.
+class StepReader {
+public:
+    StepReader(const FleetReader& reader, wire::EngineHistory& history)
+        : reader_{reader}, history_{history} {}
 
-std::string prefix_of_engine(const HistoryMetrics& m) {
-    return m.counters.requests.substr(0, m.counters.requests.find_first_of(":_") + 1);
-}
+    Result<void> read() {
+        for (const Role role : roles_in(reader_.model.has_prefill_role ? Mode::disagg : Mode::agg))
+            history_.role[role].steps.resize(static_cast<std::size_t>(reader_.grid.points));
+        return read_replicas().and_then([this] { return read_work(); }).and_then([this] {
+            return read_prefill_time();
+        });
+    }
+    [[nodiscard]] const std::vector<GridValues>& serving() const { return serving_; }
 
-Result<std::vector<EngineStep>> read_work(RangeClient& client, const HistoryMetrics& m, const TimeGrid& grid,
-                                          Role role, bool with_cache) {
-    const std::string prefix = prefix_of_engine(m);
-    const auto rate = [&](const std::string& counter) {
-        return "sum(" + m.counted_once("rate", counter, grid.step + m.scrape_interval, role) + ")";
-    };
-    const auto itl = [&](const char* suffix) {
-        return rate(prefix + "inter_token_latency_seconds" + suffix) + " or " +
-               rate(prefix + "time_per_output_token_seconds" + suffix);
-    };
-    // One scrape may fail without a replica going missing.
-    const std::string targets =
-        m.counted_once("last_over_time", m.counters.requests, 2 * m.scrape_interval, role);
-    const auto mean = [&](const std::vector<const char*>& gauges) {
-        std::string promql;
-        for (const char* gauge : gauges) {
-            promql.append(promql.empty() ? "avg(" : " or avg(")
-                .append(prefix)
-                .append(gauge)
-                .append("{")
-                .append(m.matchers);
-            promql.append(m.has_unlabelled_prefill ? "} and on(instance)(" + targets + "))" : "})");
+private:
+    enum class Kind : std::uint8_t { counter, gauge };
+
+    // A server's counters may appear only with its first request, but its queue is always there.
+    Result<void> read_replicas() {
+        std::set<std::string> counters;
+        for (const HistoryPage& page : reader_.model.pages)
+            counters.insert(page.counters.begin(), page.counters.end());
+        for (const std::string& counter : counters) {
+            if (auto done = reader_.read(reader_.rate_of(counter, reader_.grid.step), requests_); !done)
+                return done;
         }
-        return promql;
-    };
-    std::vector<std::pair<double EngineStep::*, std::string>> columns{
-        {&EngineStep::replicas, "count(" + targets + ")"},
-        {&EngineStep::requests, rate(m.counters.requests)},
-        {&EngineStep::waiting, mean({"num_requests_waiting", "num_queue_reqs"})}};
-    if (role == Role::prefill || !m.disaggregated)
-        columns.emplace_back(&EngineStep::prompt_tokens, "(" + rate(prefix + "prompt_tokens_total") + " or " +
-                                                             rate(m.counters.input_tokens) + ")-(" +
-                                                             rate(m.counters.cache_hits) + " or vector(0))");
-    if (role == Role::decode) {
-        columns.emplace_back(&EngineStep::output_tokens, itl("_count"));
-        columns.emplace_back(&EngineStep::decoding, itl("_sum"));
-    }
-    if (with_cache)
-        columns.emplace_back(&EngineStep::kv_share,
-                             mean({"kv_cache_usage_perc", "gpu_cache_usage_perc", "token_usage"}));
+        const auto waiting = values(Kind::gauge, {"num_requests_waiting", "num_queue_reqs"});
+        if (!waiting) return tl::unexpected{waiting.error()};
+        add(&EngineStep::requests, requests_);
+        add(&EngineStep::waiting, *waiting);
 
-    std::vector<EngineStep> steps(static_cast<std::size_t>(grid.points));
-    const auto read = [&](double EngineStep::*member, const std::string& promql) {
-        return client.range(promql, grid, [&](const wire::MetricLabels&, std::size_t point, double value) {
-            constexpr double most = 1e12;
-            if (value > 0.0 && value < most) steps[point].*member = value;
-        });
-    };
-    for (const auto& [member, promql] : columns) {
-        if (auto done = read(member, promql); !done) return tl::unexpected{done.error()};
+        serving_.resize(reader_.model.replicas);
+        std::vector<Role> roles(serving_.size());
+        std::vector<std::set<std::pair<std::size_t, std::string>>> ranks(serving_.size());
+        for (const ByServer* source : {&*waiting, &std::as_const(requests_)}) {
+            for (const auto& [server, own] : *source) {
+                GridValues& points = serving_[own.page->replica];
+                own.sum.for_each([&](std::size_t point, double) { points.raise(point, 1.0); });
+                roles[own.page->replica] = own.page->role;
+                if (source != &*waiting && waiting->contains(server)) continue;
+                for (const std::string& rank : own.ranks) ranks[own.page->replica].emplace(server, rank);
+            }
+        }
+        PerRole<std::vector<std::size_t>> sizes;
+        for (std::size_t i = 0; i < serving_.size(); ++i) {
+            if (ranks[i].empty()) continue;
+            std::vector<EngineStep>& steps = history_.role[roles[i]].steps;
+            serving_[i].for_each([&](std::size_t point, double) { steps[point].replicas += 1.0; });
+            sizes[roles[i]].push_back(ranks[i].size());
+        }
+        for (const Role role : all_roles) {
+            std::ranges::sort(sizes[role]);
+            if (!sizes[role].empty()) history_.role[role].replica_ranks = sizes[role][sizes[role].size() / 2];
+        }
+        return {};
     }
-    // Requests that are not streamed have no ITL.
-    if (role == Role::decode &&
-        std::ranges::none_of(steps, [](const EngineStep& s) { return s.output_tokens > 0.0; })) {
-        if (auto done = read(&EngineStep::output_tokens, rate(m.counters.output_tokens)); !done)
-            return tl::unexpected{done.error()};
+
+    Result<void> read_work() {
+        struct Column {
+            double EngineStep::*member;
+            Kind kind;
+            std::vector<const char*> names;
+        };
+        using enum Kind;
+        const std::vector<Column> columns{
+            {&EngineStep::prompt_tokens, counter, {"prompt_tokens_total", "request_prompt_tokens_sum"}},
+            {&EngineStep::cached_tokens, counter, {"prefix_cache_hits_total", "cached_tokens_total"}},
+            {&EngineStep::decodes,
+             counter,
+             {"inter_token_latency_seconds_count", "time_per_output_token_seconds_count"}},
+            {&EngineStep::decoding,
+             counter,
+             {"inter_token_latency_seconds_sum", "time_per_output_token_seconds_sum"}},
+            {&EngineStep::kv_share, gauge, {"kv_cache_usage_perc", "gpu_cache_usage_perc", "token_usage"}}};
+        for (const auto& [member, kind, names] : columns) {
+            if (auto done = add(member, kind, names); !done) return done;
+        }
+        // Requests that are not streamed may have no ITL.
+        return has_any(Role::decode, &EngineStep::decodes)
+                   ? Result<void>{}
+                   : add(&EngineStep::decodes, counter,
+                         {"generation_tokens_total", "request_generation_tokens_sum"});
     }
-    return steps;
+
+    // SGLang has no prefill time, but the TTFT and the time in its queue.
+    Result<void> read_prefill_time() {
+        const Role role = reader_.model.has_prefill_role ? Role::prefill : Role::decode;
+        if (role == Role::decode && has_any(role, &EngineStep::decodes)) return {};
+        auto done = add(&EngineStep::prefilling, Kind::counter, {"request_prefill_time_seconds_sum"});
+        if (!done || has_any(role, &EngineStep::prefilling)) return done;
+        const auto queued = values(Kind::counter, {"queue_time_seconds_sum"});
+        if (!queued || queued->empty()) return queued.map([](const ByServer&) {});
+        add(&EngineStep::prefilling, *queued, -1.0);
+        return add(&EngineStep::prefilling, Kind::counter, {"time_to_first_token_seconds_sum"});
+    }
+
+    // Each name is that of other versions or engines. Those after the first are read only if they are needed.
+    Result<ByServer> values(Kind kind, const std::vector<const char*>& names) const {
+        ByServer found;
+        for (const char* name : names) {
+            for (const std::string& prefix : reader_.prefixes()) {
+                const std::string promql = kind == Kind::counter
+                                               ? reader_.rate_of(prefix + name, reader_.grid.step)
+                                               : reader_.last_of(prefix + name);
+                if (auto done = reader_.read(promql, found); !done) return tl::unexpected{done.error()};
+                if (is_complete(found)) return found;
+            }
+        }
+        return found;
+    }
+    [[nodiscard]] bool is_complete(const ByServer& found) const {
+        constexpr double whole_share = 0.99;
+        double all = 0.0;
+        double covered = 0.0;
+        for (const auto& [server, requests] : requests_) {
+            const auto own = found.find(server);
+            requests.sum.for_each([&](std::size_t point, double rate) {
+                all += rate;
+                covered += own != found.end() && own->second.sum.has(point) ? rate : 0.0;
+            });
+        }
+        return !found.empty() && covered >= whole_share * all;
+    }
+
+    void add(double EngineStep::*member, const ByServer& servers, double factor = 1.0) {
+        for (const auto& [server, own] : servers) {
+            std::vector<EngineStep>& steps = history_.role[own.page->role].steps;
+            own.sum.for_each(
+                [&](std::size_t point, double value) { steps[point].*member += factor * value; });
+        }
+    }
+    Result<void> add(double EngineStep::*member, Kind kind, const std::vector<const char*>& names) {
+        return values(kind, names).map([&](const ByServer& found) { add(member, found); });
+    }
+    [[nodiscard]] bool has_any(Role role, double EngineStep::*member) const {
+        return std::ranges::any_of(history_.role[role].steps,
+                                   [&](const EngineStep& s) { return s.*member > 0.0; });
+    }
+
+    const FleetReader& reader_;
+    wire::EngineHistory& history_;
+    ByServer requests_;
+    std::vector<GridValues> serving_;  // by replica
+};
+
+// The part of the period in which the model has samples.
+wire::HistoryPeriod lifetime_of(const HistoryModel& model, const wire::HistoryPeriod& period) {
+    const TimeGrid survey = survey_grid(period);
+    wire::HistoryPeriod own{period.end, period.start};
+    for (const HistoryPage& page : model.pages) {
+        own.start =
+            std::min(own.start, survey.time(static_cast<std::int64_t>(page.rates.begin()->first) - 1));
+        own.end = std::max(own.end, survey.time(static_cast<std::int64_t>(page.rates.rbegin()->first)));
+    }
+    return own;
 }
 
-// The median over the period, from kube-state-metrics.
-Result<std::optional<double>> read_gpus(RangeClient& client, const HistoryMetrics& m, const TimeGrid& grid,
-                                        Role role) {
-    constexpr std::int64_t most_points = 48;
-    constexpr double most_gpus = 1024.0;
-    const std::int64_t points = std::min(grid.points, most_points);
-    std::vector<double> counts;
-    const auto done = client.range(
-        R"(avg(sum by(namespace,pod)(max by(namespace,pod,container)(kube_pod_container_resource_requests{resource=~".+_gpu"})))"
-        " and on(namespace,pod)(" +
-            m.counted_once("last_over_time", m.counters.requests, grid.step + m.scrape_interval, role) + "))",
-        {grid.start, grid.points * grid.step / points, points},
-        [&](const wire::MetricLabels&, std::size_t, double gpus) {
-            if (gpus > 0.0 && gpus <= most_gpus) counts.push_back(gpus);
-        });
-    if (!done) return tl::unexpected{done.error()};
-    std::ranges::sort(counts);
-    return counts.empty() ? std::nullopt : std::optional{counts[counts.size() / 2]};
-}
-
-// The first token is judged at the role that computes it.
-Result<void> read_role(RangeClient& client, const HistoryMetrics& m, const TimeGrid& grid, Role role,
-                       const EngineTargets& targets, wire::EngineHistory& history) {
-    auto steps = read_work(client, m, grid, role, targets.ttft_s && targets.itl_s);
-    if (!steps) return tl::unexpected{steps.error()};
-    const auto gpus = read_gpus(client, m, grid, role);
-    if (!gpus) return tl::unexpected{gpus.error()};
-    const std::string prefix = prefix_of_engine(m);
-    const auto read_latency = [&](wire::LatencyTarget& to, std::optional<double> target_s,
-                                  std::vector<std::string> histograms) {
-        return read_history_latency(client, m, grid,
-                                    {std::move(histograms), role, target_s, targets.error_budget / 2.0},
-                                    *steps)
-            .map([&to](const wire::LatencyTarget& found) { to = found; });
-    };
-    if (role == Role::prefill || !m.disaggregated) {
-        if (auto done = read_latency(history.ttft, targets.ttft_s, {prefix + "time_to_first_token_seconds"});
-            !done)
-            return done;
-    }
-    if (role == Role::decode) {
-        auto done =
-            read_latency(history.itl, targets.itl_s,
-                         {prefix + "request_time_per_output_token_seconds",
-                          prefix + "inter_token_latency_seconds", prefix + "time_per_output_token_seconds"});
-        if (!done) return done;
-    }
-    history.role[role] = {std::move(*steps), *gpus};
+// One series may be one engine, or the sum that a collector has made of several.
+Result<void> check_for_sums(const HistoryModel& model, wire::EngineHistory& history) {
+    constexpr double overfull_share = 1.05;
+    const wire::RoleHistory& role = history.role.decode;
+    const bool overfull = std::ranges::any_of(role.steps, [&](const EngineStep& s) {
+        return s.replicas > 0.0 &&
+               s.kv_share > overfull_share * s.replicas * static_cast<double>(role.replica_ranks);
+    });
+    const std::string remedy = "keep the label pod or instance of each engine in the collector";
+    if (model.replica_label.empty() || (overfull && !role.replica_gpus))
+        return failure(std::string{overfull ? "the use of its KV cache exceeds 100%, so its series are sums"
+                                            : "no label tells its engines apart"} +
+                       "; " + remedy + ", or name such a label with --replica-label");
+    if (model.replicas == 1 && !role.replica_gpus)
+        history.warnings.push_back(
+            "it has only one series, and no pod with GPUs; if that is a sum of several engines, " + remedy);
     return {};
 }
 
 }  // namespace
 
-Result<wire::EngineHistory> read_engine_history(RangeClient& client, HistoryQuery query,
-                                                const EngineTargets& targets) {
-    query.engines_only = true;
-    auto metrics = detect_history_metrics(client, query);
-    if (!metrics) return tl::unexpected{metrics.error()};
-    auto table = empty_history_table(std::move(*metrics), query);
+Result<wire::EngineHistory> read_engine_history(RangeClient& client, const HistoryQuery& query,
+                                                const HistoryModel& model) {
+    FleetReader reader{client, model, (query.matchers.empty() ? "" : query.matchers + ",") + model.matchers,
+                       survey_grid(query.period)};
+    wire::EngineHistory history{
+        .replica_label = model.replica_label, .has_copies = model.has_copies, .warnings = model.warnings};
+    const auto scrape_s = check_counter_resets(reader, history.warnings).and_then([&] {
+        return measure_scrape_interval(reader);
+    });
+    if (!scrape_s) return tl::unexpected{scrape_s.error()};
+    HistoryQuery own = query;
+    own.period = lifetime_of(model, query.period);
+    auto table = empty_history_table({.counters = {.requests = *model.pages.front().counters.begin()},
+                                      .matchers = reader.matchers,
+                                      .scrape_interval = *scrape_s},
+                                     own);
     if (!table) return tl::unexpected{table.error()};
-    if (auto done = read_history_startup(client, table->metrics, *table); !done)
-        return tl::unexpected{done.error()};
-    wire::EngineHistory history{.start = table->grid.start,
-                                .step_s = table->grid.step,
-                                .startup_s = table->fleet.startup_s,
-                                .warnings = table->metrics.warnings};
-    for (const Role role : roles_in(table->metrics.disaggregated ? Mode::disagg : Mode::agg)) {
-        const HistoryMetrics own = metrics_of_role(table->metrics, query.matchers, role);
-        if (auto done = read_role(client, own, table->grid, role, targets, history); !done)
-            return tl::unexpected{done.error()};
-    }
-    return history;
+    reader.grid = table->grid;
+    reader.scrape_s = *scrape_s;
+    history.start = table->grid.start;
+    history.step_s = table->grid.step;
+    StepReader steps{reader, history};
+    return read_history_startup(client, table->metrics, *table)
+        .and_then([&] {
+            history.startup_s = table->fleet.startup_s;
+            return steps.read();
+        })
+        .and_then([&] { return read_history_pods(reader, steps.serving(), history); })
+        .and_then([&] { return check_for_sums(model, history); })
+        .and_then([&] { return read_history_latencies(reader, history); })
+        .map([&] { return std::move(history); });
 }
 
 }  // namespace dynaplan::traffic

@@ -1,140 +1,113 @@
 #include "traffic/models/history_latency.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
-#include <map>
-#include <set>
 
-#include "traffic/series_selector.hpp"
+#include "core/text.hpp"
 
 namespace dynaplan::traffic {
 
 namespace {
 
-// Requests per second within each bound, in windows that are spread over the period.
-struct SampledBuckets {
-    std::map<std::size_t, std::map<double, double>> windows;
-    std::map<double, std::set<std::string>> labels;  // versions of Prometheus write one bound differently
+constexpr double ms_per_s = 1000.0;
+
+struct HistogramName {
+    const char* name;
+    bool is_per_token;
 };
 
-// Shares need no correction for series that are scraped twice.
-std::string rate_of_role(const HistoryMetrics& m, const std::string& series, const std::string& matcher,
-                         std::int64_t seconds, Role role) {
-    HistoryMetrics narrowed = m;
-    narrowed.matchers += matcher;
-    std::string rate = "rate(" + narrowed.window(series, seconds) + ")";
-    if (!m.has_unlabelled_prefill) return rate;
-    return rate + " and on(instance)(" +
-           m.counted_once("last_over_time", m.counters.requests, seconds, role) + ")";
+// Shares need no correction for series that are scraped twice. So Prometheus adds the engines up, unless
+// some of them are of another fleet or role.
+Result<void> read_summed(const FleetReader& reader, const std::string& counter, const TimeGrid& grid,
+                         Role role, const RangeClient::OnSeries& add) {
+    const bool takes_all = reader.model.selects_only && !reader.model.has_prefill_role;
+    const std::string rate = reader.rate_of(counter, grid.step);
+    return reader.client.series(takes_all ? "sum by(le)(" + rate + ")" : rate, grid,
+                                [&](const wire::MetricLabels& labels, const GridPoints& points) {
+                                    const HistoryPage* page = takes_all ? nullptr : reader.page_of(labels);
+                                    if (takes_all || (page != nullptr && page->role == role))
+                                        add(labels, points);
+                                });
 }
 
-Result<SampledBuckets> sample_buckets(RangeClient& client, const HistoryMetrics& m, const TimeGrid& grid,
-                                      const std::string& histogram, Role role) {
-    constexpr std::int64_t most_windows = 157;  // a prime, so that they fall on all times of the day
-    constexpr std::int64_t longest_window_s = 600;
-    const std::int64_t windows = std::min(grid.points, most_windows);
-    const TimeGrid sparse{grid.start, grid.points * grid.step / windows, windows};
-    const std::int64_t window_s =
-        std::max(grid.step, std::min(sparse.step, longest_window_s)) + m.scrape_interval;
-    SampledBuckets sampled;
-    const auto done =
-        client.range("sum by(le)(" + rate_of_role(m, histogram + "_bucket", "", window_s, role) + ")", sparse,
-                     [&](const wire::MetricLabels& labels, std::size_t window, double rate) {
-                         const std::string text{wire::label(labels, "le")};
-                         double bound = text == "+Inf" ? HUGE_VAL : 0.0;
-                         std::from_chars(text.data(), text.data() + text.size(), bound);
-                         if (!(bound > 0.0 && rate >= 0.0 && std::isfinite(rate))) return;
-                         sampled.windows[window][bound] += rate;
-                         if (std::isfinite(bound)) sampled.labels[bound].insert(text);
-                     });
-    if (!done) return tl::unexpected{done.error()};
-    return sampled;
-}
-
-// An incident is not what a model usually delivers, so the worst windows are left out.
-double share_above(const SampledBuckets& sampled, double bound) {
-    constexpr std::size_t one_in = 20;
-    std::vector<std::pair<double, double>> windows;  // the share above, and the requests
-    for (const auto& [index, buckets] : sampled.windows) {
-        const double all = buckets.rbegin()->second;
-        const auto beyond = buckets.upper_bound(bound);
-        const double within = beyond == buckets.begin() ? 0.0 : std::prev(beyond)->second;
-        if (all > 0.0) windows.emplace_back(1.0 - within / all, all);
+// A bound that only some engines have counts too few, and is left out.
+LatencyHistogram histogram_of(const std::map<double, double>& within, double sum_s) {
+    constexpr double rounding = 1e-6;
+    LatencyHistogram histogram{.up_to_ms = {}, .counts = {}, .sum_ms = ms_per_s * sum_s};
+    double below = 0.0;
+    for (const auto& [bound, count] : within) {
+        if (count < (1.0 - rounding) * below && std::isfinite(bound)) continue;
+        histogram.up_to_ms.push_back(std::round(ms_per_s * ms_per_s * bound) / ms_per_s);
+        histogram.counts.push_back(count > (1.0 + rounding) * below ? count - below : 0.0);
+        below = std::max(below, count);
     }
-    std::ranges::sort(windows);
-    windows.resize(windows.size() - windows.size() / one_in);
-    double above = 0.0;
-    double requests = 0.0;
-    for (const auto& [share, all] : windows) {
-        above += share * all;
-        requests += all;
-    }
-    return requests > 0.0 ? above / requests : 1.0;
+    return below > 0.0 && std::isinf(histogram.up_to_ms.back()) ? histogram : LatencyHistogram{};
 }
 
-double delivered_bound(const SampledBuckets& sampled, double late_share) {
-    const auto found = std::ranges::find_if(
-        sampled.labels, [&](const auto& bound) { return share_above(sampled, bound.first) <= late_share; });
-    return (found != sampled.labels.end() ? *found : *sampled.labels.rbegin()).first;
-}
-
-// The bounds around the target, each with its weight. Requests thin out within a bucket, so this errs
-// towards more late ones.
-std::map<double, double> bounds_around(const SampledBuckets& sampled, double target) {
-    constexpr double rounding = 1e-9;
-    const auto high = sampled.labels.lower_bound(target - rounding);
-    if (high == sampled.labels.end()) return {{sampled.labels.rbegin()->first, 1.0}};
-    if (high->first <= target + rounding) return {{high->first, 1.0}};
-    if (high == sampled.labels.begin()) return {{high->first, target / high->first}};
-    const double low = std::prev(high)->first;
-    const double weight = std::log(target / low) / std::log(high->first / low);
-    return {{low, 1.0 - weight}, {high->first, weight}};
-}
-
-Result<void> add_late(RangeClient& client, const HistoryMetrics& m, const TimeGrid& grid,
-                      const std::string& histogram, Role role, const SampledBuckets& sampled, double target,
-                      std::span<wire::EngineStep> steps) {
-    const std::int64_t window_s = grid.step + m.scrape_interval;
-    std::string within;
-    for (const auto& [bound, weight] : bounds_around(sampled, target)) {
-        std::string spellings;
-        for (const std::string& text : sampled.labels.at(bound))
-            spellings.append(spellings.empty() ? "" : "|").append(promql_expression(text));
-        constexpr double parts = 1000.0;
-        within.append(within.empty() ? "" : "+")
-            .append(std::to_string(std::llround(parts * weight)))
-            .append("/1000*sum(");
-        within
-            .append(
-                rate_of_role(m, histogram + "_bucket", ",le=~" + promql_quoted(spellings), window_s, role))
-            .append(")");
-    }
-    return client.range(
-        "(" + within + ")/sum(" + rate_of_role(m, histogram + "_count", "", window_s, role) + ")", grid,
-        [&](const wire::MetricLabels&, std::size_t point, double share) {
-            if (!std::isfinite(share)) return;
-            std::optional<double>& late = steps[point].late;
-            late = 1.0 - (1.0 - late.value_or(0.0)) * std::clamp(share, 0.0, 1.0);
+// Fills the windows that are still empty.
+Result<void> add_histogram(const FleetReader& reader, const std::string& name, bool is_per_token,
+                           const TimeGrid& grid, Role role, std::vector<wire::LatencyWindow>& windows) {
+    std::vector<std::map<double, double>> within(windows.size());
+    std::vector<double> sums(windows.size());
+    bool found = false;
+    auto done =
+        read_summed(reader, name + "_bucket", grid, role, [&](const auto& labels, const GridPoints& points) {
+            const std::string_view text = wire::label(labels, "le");
+            const double bound = text == "+Inf" ? HUGE_VAL : parse_exact<double>(text).value_or(0.0);
+            if (!(bound > 0.0)) return;
+            found = true;
+            for (const auto& [point, rate] : points) within[point][bound] += std::max(0.0, rate);
         });
+    if (!done || !found) return done;
+    done = read_summed(reader, name + "_sum", grid, role, [&](const auto&, const GridPoints& points) {
+        for (const auto& [point, rate] : points) sums[point] += std::max(0.0, rate);
+    });
+    for (std::size_t i = 0; i < windows.size(); ++i) {
+        if (windows[i].rates.counts.empty()) windows[i] = {histogram_of(within[i], sums[i]), is_per_token};
+    }
+    return done;
+}
+
+// The names are in order of preference.
+Result<std::vector<wire::LatencyWindow>> read_latency(const FleetReader& reader,
+                                                      const wire::EngineHistory& history, Role role,
+                                                      std::initializer_list<HistogramName> names) {
+    const auto size = static_cast<std::int64_t>(history.window_steps);
+    const TimeGrid grid{reader.grid.start, size * reader.grid.step, reader.grid.points / size};
+    std::vector<wire::LatencyWindow> windows(static_cast<std::size_t>(grid.points));
+    const auto lacks_some = [&] {
+        for (std::size_t i = 0; i < windows.size(); ++i) {
+            if (windows[i].rates.counts.empty() &&
+                history.role[role].steps[i * history.window_steps].requests > 0.0)
+                return true;
+        }
+        return false;
+    };
+    for (const auto& [name, is_per_token] : names) {
+        for (const std::string& prefix : reader.prefixes()) {
+            if (auto done = add_histogram(reader, prefix + name, is_per_token, grid, role, windows); !done)
+                return tl::unexpected{done.error()};
+            if (!lacks_some()) return windows;
+        }
+    }
+    return windows;
 }
 
 }  // namespace
 
-Result<wire::LatencyTarget> read_history_latency(RangeClient& client, const HistoryMetrics& m,
-                                                 const TimeGrid& grid, const LatencyQuery& query,
-                                                 std::span<wire::EngineStep> steps) {
-    for (const std::string& histogram : query.histograms) {
-        const auto sampled = sample_buckets(client, m, grid, histogram, query.role);
-        if (!sampled) return tl::unexpected{sampled.error()};
-        if (sampled->labels.empty()) continue;
-        const double delivered = delivered_bound(*sampled, query.late_share);
-        const double target = query.target_s.value_or(delivered);
-        if (auto added = add_late(client, m, grid, histogram, query.role, *sampled, target, steps); !added)
-            return tl::unexpected{added.error()};
-        return wire::LatencyTarget{target, delivered};
-    }
-    return wire::LatencyTarget{};
+Result<void> read_history_latencies(const FleetReader& reader, wire::EngineHistory& history) {
+    constexpr std::int64_t window_s = 300;
+    history.window_steps = static_cast<std::size_t>(
+        std::clamp<std::int64_t>(window_s / reader.grid.step, 1, reader.grid.points));
+    auto ttft = read_latency(reader, history, reader.model.has_prefill_role ? Role::prefill : Role::decode,
+                             {{"time_to_first_token_seconds", false}});
+    if (!ttft) return tl::unexpected{ttft.error()};
+    history.ttft = std::move(*ttft);
+    return read_latency(reader, history, Role::decode,
+                        {{"request_time_per_output_token_seconds", false},
+                         {"inter_token_latency_seconds", true},
+                         {"time_per_output_token_seconds", true}})
+        .map([&history](std::vector<wire::LatencyWindow>&& itl) { history.itl = std::move(itl); });
 }
 
 }  // namespace dynaplan::traffic
