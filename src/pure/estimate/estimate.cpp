@@ -16,6 +16,9 @@ constexpr double seconds_per_hour = 3600.0;
 
 double error_budget_of(const EstimateSettings& settings) { return 1.0 - settings.slo_attainment / 100.0; }
 
+// Of each latency that gives a target. Both together leave half of the budget for rises of the load.
+double usual_late_of(const EstimateSettings& settings) { return error_budget_of(settings) / 4.0; }
+
 // The history of one model, and the steps in which all of its roles were scraped.
 class MeasuredModel {
 public:
@@ -23,8 +26,8 @@ public:
         : history_{history},
           settings_{settings},
           roles_{roles_in(history.role.prefill.steps.empty() ? Mode::agg : Mode::disagg)},
-          ttft_{history, history.ttft, roles_.front(), settings.ttft_s, error_budget_of(settings) / 2.0},
-          itl_{history, history.itl, Role::decode, settings.itl_s, error_budget_of(settings) / 2.0} {
+          ttft_{history, history.ttft, roles_.front(), settings.ttft_s, usual_late_of(settings)},
+          itl_{history, history.itl, Role::decode, settings.itl_s, usual_late_of(settings)} {
         for (std::size_t i = 0; i < history.role.decode.steps.size(); ++i) {
             if (std::ranges::all_of(roles_, [&](Role role) { return step(role, i).replicas > 0.0; }))
                 known_.push_back(i);

@@ -137,7 +137,7 @@ def print_cells(cells: list[Cell], marks: bool) -> None:
     errors = [c.error() for c in cells]
     high = [c.error() for c in cells if c.estimate["confidence"] == "high"]
     print(f"\nErrors of the cost: {min(errors):+.0%} to {max(errors):+.0%}; within 10% in {sum(abs(e) <= 0.1 for e in errors)} of {len(cells)}")
-    print(f"At high confidence: {len(high)} cells" + (f", {min(high):+.0%} to {max(high):+.0%}" if high else ""))
+    print(f"At high confidence: {len(high)} cells" + (f", {min(high):+.1%} to {max(high):+.1%}" if high else ""))
     print(f"The range has the true saving in {sum(c.stated()[0] <= c.saving() <= c.stated()[1] for c in cells)}; its median width is "
           f"{100 * statistics.median(c.stated()[1] - c.stated()[0] for c in cells):.0f} points")
     print(f"A loss is stated where the closed loop saves 5% or more: {sum(c.stated()[1] < 0 and c.saving() >= 0.05 for c in cells)}")
