@@ -2,6 +2,7 @@
 
 #include "backtest/history_record.hpp"
 #include "fuzz/targets.hpp"
+#include "usage/baseline_record.hpp"
 #include "usage/decision_history.hpp"
 #include "usage/ledger_record.hpp"
 #include "usage/summary.hpp"
@@ -25,6 +26,18 @@ std::string problem_of(const usage::Summary& summary) {
     return summary.baselines && summary.baselines->fixed_replicas.decode.value_or(0.0) < 0.0
                ? "a negative fixed fleet"
                : "";
+}
+
+// Runs the baselines through a day, which is the least that gets a saving.
+std::string problem_of(const usage::KnownBaselines& known) {
+    usage::Rates rates{.gpus = 2.0, .cost_per_hour = 2.0, .requests = 1.0, .tokens = 100.0};
+    rates.role.decode = {.ready = 2.0, .need = 1.5, .replica_gpus = 1.0, .replica_price = 1.0};
+    usage::Hours hours;
+    usage::record(hours, {0.0, 24.0 * usage::hour_s, rates});
+    const usage::Saving saving = usage::summarize(hours, {}, {}, known).saving.value();
+    if (!std::isfinite(saving.gpu_hours.low + saving.gpu_hours.high + saving.baseline_in_time))
+        return "a saving is out of range";
+    return usage::decode_baselines(usage::encode_baselines(known)) == known ? "" : "does not read back";
 }
 
 }  // namespace
@@ -53,6 +66,17 @@ std::string try_decision_history(std::string_view bytes) {
         if (!read || read->decisions != written.decisions) return "does not read back";
     }
     return "";
+}
+
+std::string try_baselines(std::string_view bytes) {
+    static_cast<void>(usage::decode_baselines(bytes));
+    const auto known = usage::decode_baselines(with_checksum(bytes));
+    return known ? problem_of(*known) : "";
+}
+
+std::string try_stated_baseline(std::string_view text) {
+    const Result<usage::Baseline> stated = usage::parse_baseline(text, Mode::disagg);
+    return stated ? problem_of(usage::KnownBaselines{.stated = *stated}) : "";
 }
 
 std::string try_time_range(std::string_view text) {

@@ -28,6 +28,8 @@ fuzz_targets = {
   'load_history': [],  # in the file of the ledger
   'decision_history': [],  # likewise
   'time_range': [],  # likewise
+  'baselines': [],  # likewise
+  'stated_baseline': [],  # likewise
   'pause': files('pause_target.cpp'),
   'pause_stamp': files('pause_stamp_target.cpp'),
   'exec_credential': files('exec_credential_target.cpp'),

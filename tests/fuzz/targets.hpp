@@ -67,6 +67,10 @@ std::string try_ledger(std::string_view bytes);
 // The same for a block of a load history.
 std::string try_load_history(std::string_view bytes);
 std::string try_decision_history(std::string_view bytes);
+// The same for the record of the baselines.
+std::string try_baselines(std::string_view bytes);
+// The setting `baseline`: what was read can be stored.
+std::string try_stated_baseline(std::string_view text);
 // The value of --last, --from or --to.
 std::string try_time_range(std::string_view text);
 // The text of a pause: what was read survives writing.
@@ -111,6 +115,8 @@ inline constexpr std::array<Target, 34> targets{{{"fpm", try_fpm},
                                                  {"ledger", try_ledger},
                                                  {"load_history", try_load_history},
                                                  {"decision_history", try_decision_history},
+                                                 {"baselines", try_baselines},
+                                                 {"stated_baseline", try_stated_baseline},
                                                  {"time_range", try_time_range},
                                                  {"pause", try_pause},
                                                  {"pause_stamp", try_pause_stamp},

@@ -16,6 +16,7 @@ TEST_CASE("labels: annotations override the defaults, and the token stays with t
                     {"max_endpoint", "30"},
                     {"advisory", "true"},
                     {"port", "9000"},
+                    {"baseline", "hpa 70% min 2"},
                     {"schedules", "[{name: day, cron: 0 9 * * *, duration_s: 600, min_endpoint: 25}]"}});
     platform.settle();
     const AppConfig& config = platform.config("llama-3.1");
@@ -23,6 +24,7 @@ TEST_CASE("labels: annotations override the defaults, and the token stays with t
     CHECK(config.planner.slo_attainment == 95.0);
     CHECK(config.planner.minimum(Role::decode) == Replicas{20});
     CHECK(config.price.replica == 3.0);
+    CHECK(config.price.baseline == "hpa 70% min 2");
     CHECK(config.schedules.size() == 1);
     CHECK(config.scrape.targets.at(0).port == "9000");
     CHECK_FALSE(config.scrape.token_file);
@@ -94,6 +96,8 @@ TEST_CASE("labels: a wrong annotation keeps the last accepted ones, also after a
         {"dynaplan/ttft", "0.5", "means 0.5 ms"},
         {"dynaplan/ttft", "500m", "means minutes"},
         {"dynaplan/itl", "50s", "with its unit"},
+        {"dynaplan/baseline", "hpa 0.7", "dynaplan/baseline: the utilization must be"},
+        {"dynaplan/baseline", "fixed 2+6", "the model has one role"},
         {"dynaplan/ttft", "5kg", "dynaplan/ttft: "},
         {"dynaplan/slo_attainment", "0.99", "99?"},
         {"dynaplan/weight", "9", "only the planner's"},
