@@ -3,7 +3,8 @@
 
 One planner with the README's settings scales three models of stand-in vLLM engines through a wave of load, for 30 minutes.
 A local scheduler takes the place of Kubernetes.
-Usage: readme_picture.py DYNAPLAN
+A saving needs a day, so the ledgers begin with the simulated weeks of tests/tools/readme_ledgers.cpp.
+Usage: readme_picture.py DYNAPLAN README_LEDGERS
 """
 
 import http.client
@@ -64,9 +65,10 @@ class SlowModels(Models):
                     fleet.scale(len(fleet.engines) + 1)
 
 
-def main(dynaplan: pathlib.Path) -> None:
+def main(dynaplan: pathlib.Path, readme_ledgers: pathlib.Path) -> None:
     rates = {model: rate(wave, 0) for model, wave in WAVES.items()}
     with tempfile.TemporaryDirectory() as name, SlowModels(dynaplan, pathlib.Path(name), rates, readme_settings(), replicas=2) as models:
+        subprocess.run([readme_ledgers, "journal", str(readme_settings()["price"])], cwd=name, check=True)
         planner, begun = models.serve(), time.monotonic()
         while (elapsed := time.monotonic() - begun) < LENGTH_S:
             for model, wave in WAVES.items():
@@ -88,6 +90,6 @@ def main(dynaplan: pathlib.Path) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
+    if len(sys.argv) != 3:
         sys.exit(__doc__)
-    main(pathlib.Path(sys.argv[1]).resolve())
+    main(*(pathlib.Path(word).resolve() for word in sys.argv[1:]))
