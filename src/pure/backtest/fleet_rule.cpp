@@ -58,6 +58,13 @@ public:
         return best ? std::optional{without_idle_limits(*best)} : std::nullopt;
     }
 
+    // Adds the utilization of an HPA without limits that follows the replicas about as well, if there is one.
+    [[nodiscard]] RuleFit with_rival_hpa(RuleFit fixed) const {
+        const RuleFit rival = with_equal_cost({.most = fixed.rule.most, .has_minimum = false});
+        if (rival.error <= fixed.error + close_error) fixed.rule.utilization = rival.rule.utilization;
+        return fixed;
+    }
+
 private:
     [[nodiscard]] double count_at(double share_of_time) const {
         double left = share_of_time * seconds_;
@@ -79,13 +86,12 @@ private:
     [[nodiscard]] RuleFit with_equal_cost(FleetRule hpa) const {
         double dearer = lowest_utilization;
         double cheaper = highest_utilization;
-        ShadowRun run;
         for (int i = 0; i < fit_bisections; ++i) {
             hpa.utilization = std::sqrt(dearer * cheaper);
-            run = run_rule(course_, hpa);
-            (run.replica_s > replica_s_ ? dearer : cheaper) = hpa.utilization;
+            (run_rule(course_, hpa).replica_s > replica_s_ ? dearer : cheaper) = hpa.utilization;
         }
-        return {hpa, error_of(run.replicas)};
+        hpa.utilization = cheaper;
+        return {hpa, error_of(run_rule(course_, hpa).replicas)};
     }
 
     [[nodiscard]] RuleFit without_idle_limits(RuleFit fit) const {
@@ -122,7 +128,7 @@ std::optional<RuleFit> fit_rule(const Course& course, const std::vector<double>&
     const RuleFit fixed = search.fixed_count();
     const std::optional<RuleFit> hpa = search.closest_hpa();
     if (hpa && hpa->error <= std::min(largest_error, unexplained_share * fixed.error)) return hpa;
-    if (fixed.error <= steady_error && fixed.rule.fewest > 0.0) return fixed;
+    if (fixed.error <= steady_error && fixed.rule.fewest > 0.0) return search.with_rival_hpa(fixed);
     return hpa && hpa->error <= close_error ? hpa : std::nullopt;
 }
 

@@ -11,7 +11,9 @@ namespace dynaplan::backtest {
 struct FleetRule {
     static constexpr double usual_window_s = 300.0;  // Kubernetes' default
 
-    double utilization = 0.0;  // an HPA's target, as a share of a replica's capacity; 0 for a fixed count
+    // An HPA's target, as a share of a replica's capacity. A fixed count has one only if the load was so
+    // steady that this HPA would have kept that count too.
+    double utilization = 0.0;
     double window_s = usual_window_s;
     // The counts that the fleet is known to have had. They are limits only if the next two say so.
     double fewest = 1.0;
@@ -22,7 +24,9 @@ struct FleetRule {
     [[nodiscard]] static FleetRule fixed(double replicas) {
         return {.fewest = replicas, .most = replicas, .has_maximum = true};
     }
-    [[nodiscard]] bool is_fixed() const { return utilization <= 0.0; }
+    [[nodiscard]] bool is_fixed() const {
+        return utilization <= 0.0 || (has_minimum && has_maximum && fewest >= most);
+    }
     bool operator==(const FleetRule&) const = default;
 };
 

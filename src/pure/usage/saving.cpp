@@ -68,6 +68,12 @@ struct Spending {
     double cost = 0.0;
 };
 
+enum class Variant : std::uint8_t {
+    fitted,
+    other_signal,  // an HPA that follows the tokens follows the load, and the reverse
+    not_fixed      // a fixed count was an HPA under a steady load
+};
+
 // Runs a baseline through the planner's time, and compares it with the real fleet.
 class Comparer {
 public:
@@ -77,7 +83,7 @@ public:
           points_{scaled.series().points},
           calibration_{calibration},
           chosen_{chosen},
-          runs_{run(false)} {
+          runs_{run(Variant::fitted)} {
         // A shortage saves nothing, and excuses nothing.
         for (std::size_t i = 0; i < points_.size(); ++i) {
             const backtest::Step& step = points_[i].step;
@@ -100,7 +106,7 @@ public:
         Saving saving{.seconds = seconds_,
                       .gpu_hours = {real_.gpu_hours, best.gpu_hours, best.gpu_hours, best.gpu_hours}};
         Amounts cost{real_.cost, best.cost, best.cost, best.cost};
-        for (const auto& [cause, runs] : other_readings()) {
+        for (const auto& [cause, runs] : other_variants()) {
             const Spending other = spent(runs);
             if (std::abs(other.gpu_hours - best.gpu_hours) <= range_share * best.gpu_hours) continue;
             marks.insert(cause);
@@ -117,16 +123,19 @@ private:
         range.high = std::max(range.high, value);
     }
 
-    // With `other_signal`, an HPA that follows the tokens follows the load, and the reverse.
-    [[nodiscard]] RoleRuns run(bool other_signal) const {
+    [[nodiscard]] RoleRuns run(Variant variant) const {
         RoleRuns runs;
         for (const Role role : all_roles) {
             const std::optional<RoleBaseline>& own = chosen_.rules[role];
             if (!own) continue;
+            backtest::FleetRule rule = own->rule;
+            if (variant == Variant::not_fixed && rule.is_fixed() && rule.utilization > 0.0)
+                rule.has_minimum = rule.has_maximum = false;
+            const bool other_signal = variant == Variant::other_signal;
             runs[role] =
                 backtest::run_rule(scaled_.course(role, calibration_.load_factor, own->load_per_token,
                                                   own->follows_tokens != other_signal),
-                                   own->rule);
+                                   rule);
         }
         return runs;
     }
@@ -143,14 +152,15 @@ private:
     }
 
     // The other HPAs that would have run the same replicas before.
-    [[nodiscard]] std::vector<std::pair<BaselineMark, RoleRuns>> other_readings() const {
-        const bool has_hpa = std::ranges::any_of(all_roles, [this](Role role) {
-            return !chosen_.rules[role].value_or(RoleBaseline{}).rule.is_fixed();
+    [[nodiscard]] std::vector<std::pair<BaselineMark, RoleRuns>> other_variants() const {
+        const bool may_be_hpa = std::ranges::any_of(all_roles, [this](Role role) {
+            return chosen_.rules[role].value_or(RoleBaseline{}).rule.utilization > 0.0;
         });
-        if (chosen_.source != BaselineSource::before || !has_hpa) return {};
+        if (chosen_.source != BaselineSource::before || !may_be_hpa) return {};
         return {{BaselineMark::limits_unknown, limited(true)},
                 {BaselineMark::limits_unknown, limited(false)},
-                {BaselineMark::load_revised, run(true)}};
+                {BaselineMark::limits_unknown, run(Variant::not_fixed)},
+                {BaselineMark::load_revised, run(Variant::other_signal)}};
     }
 
     [[nodiscard]] Spending hourly(const RoleRuns& runs, std::size_t point) const {

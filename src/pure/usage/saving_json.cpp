@@ -75,9 +75,8 @@ std::string baseline_note(BaselineMark mark, const ChosenBaseline& chosen) {
             return "the earlier fleet resembles no fixed count and no HPA" + remedy;
         case BaselineMark::roles_changed: return "the earlier fleet had other roles" + remedy;
         case BaselineMark::limits_unknown:
-            return "the baseline is a range, because the load has left the span that showed the earlier "
-                   "HPA's "
-                   "minimum and maximum";
+            return "the baseline is a range, because the earlier fleet never had such a load, so its limits "
+                   "are unknown";
         case BaselineMark::load_revised:
             return "the baseline is a range, because a token is more or less load than it was before, as "
                    "with "

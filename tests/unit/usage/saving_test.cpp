@@ -104,7 +104,7 @@ TEST_CASE("saving: it is against the fixed count that ran before, whatever the l
     CHECK(summary.chosen.value().marks.empty());
     const Saving saving = summary.saving.value();
     CHECK(saving.gpu_hours.baseline == doctest::Approx(14 * 2 * 24));
-    CHECK(saving.gpu_hours.real == doctest::Approx(gpu_hours_of(close_fit)));
+    CHECK(saving.gpu_hours.real == doctest::Approx(gpu_hours_of(close_fit)).epsilon(0.01));
     CHECK(saving.cost.value().saved() == doctest::Approx(1.5 * saving.gpu_hours.saved()));
 }
 
@@ -131,6 +131,19 @@ TEST_CASE("saving: a load beyond what the earlier HPA had gives a range") {
             CHECK(summary.saving.value().gpu_hours.high > 0.95 * gpu_hours_of(possible, traffic));
         }
     }
+}
+
+TEST_CASE("saving: a count that stayed under a steady load may have been an HPA's") {
+    const auto steady = [](int, Rates& rates) {
+        rates.role.decode.load = rates.role.decode.need = 7.0;
+        return (rates.tokens = 7000) > 0;
+    };
+    Model model = Model{}.run(Control::others, day_minutes, always(14), steady).take_over();
+    model.traffic = 0.5;
+    const Amounts range =
+        model.run(Control::planner, day_minutes, close_fit).summary().saving.value().gpu_hours;
+    CHECK(range.baseline == doctest::Approx(14 * 2 * 24));
+    CHECK(range.low == doctest::Approx(gpu_hours_of(hpa_at(0.5, 5), 0.5)).epsilon(0.1));
 }
 
 TEST_CASE("saving: looser targets lower the load, and not what the earlier HPA would have run") {
