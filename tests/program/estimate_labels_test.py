@@ -91,7 +91,8 @@ class Labels:
         self.assertIn("no label 'nothing'", self.row("plain", "--replica-label", "nothing")["warnings"][0])
 
     def test_a_doubt_about_the_data_is_named_and_makes_the_confidence_low(self) -> None:
-        for history, says in (("copies under an unknown label", "'shard'"), ("two models in a pod", "other models"), ("two engines", "SGLang")):
+        for history, says in (("copies under an unknown label", "'shard'"), ("two models in a pod", "other models"),
+                              ("two engines", "SGLang")):
             with self.subTest(history):
                 row = self.rows(history)[0]
                 self.assertIn(says, " ".join(row["warnings"]))

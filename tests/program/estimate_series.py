@@ -33,14 +33,16 @@ class Page(NamedTuple):
             yield from (f"{head} {value:.3f} {per_second * (start + at)}\n" for at, value in zip(self.times, values))
 
 
-def engine(pod: str, rate: Callable[[float], float], times: range = DAY, kind: str = "vllm", restarts: Iterable[int] = (), **labels: str) -> Page:
+def engine(pod: str, rate: Callable[[float], float], times: range = DAY, kind: str = "vllm", restarts: Iterable[int] = (),
+           **labels: str) -> Page:
     model, names, noise = Model("chat", rate, lambda _: 1, engine=kind), VLLM if kind == "vllm" else SGLANG, random.Random(pod)
     steps = [increases(model, names, rate(at) * noise.lognormvariate(0, 0.02), 1.0, times.step)[0] for at in times]
     series = {f"{kind}:{key}": list(itertools.accumulate(zip(times, (step[key] for step in steps)), initial=0.0,
                                                          func=lambda total, step: step[1] + total * (step[0] not in restarts)))[1:]
               for key in steps[0]}
     series |= {f"{kind}:{names['waiting']}": [0.0] * len(times), f"{kind}:kv_cache_usage_perc": [rate(at) / 8 for at in times]}
-    return Page({"job": "llm", "instance": f"host-{pod}:8000", "namespace": "prod", "pod": pod, "model_name": "chat", **labels}, times, series)
+    return Page({"job": "llm", "instance": f"host-{pod}:8000", "namespace": "prod", "pod": pod, "model_name": "chat", **labels},
+                times, series)
 
 
 def pod_state(pod: str, gpus: int = GPUS, times: range = DAY, **labels: str) -> Page:
@@ -67,7 +69,8 @@ def summed(pages: list[Page], **labels: str | None) -> list[Page]:
 
 def behind_a_balancer() -> list[Page]:
     first, second = (engine(name, lambda _: 2.0) for name in "ab")
-    return [first._replace(series={key: [(a + 2 * values[-1], b + 3 * values[-1])[i % 2] for i, (a, b) in enumerate(zip(values, second.series[key]))]
+    return [first._replace(series={key: [(a + 2 * values[-1], b + 3 * values[-1])[i % 2]
+                                        for i, (a, b) in enumerate(zip(values, second.series[key]))]
                                    for key, values in first.series.items()}, times=range(0, DAY_S // 10 + 1, SCRAPE_S // 10))]
 
 
@@ -100,7 +103,8 @@ def all_histories() -> dict[str, list[Page]]:
         return page.relabelled(job="pods", namespace=None, pod=None, kubernetes_namespace="prod", kubernetes_pod_name=page.labels["pod"])
 
     def two_places(label: str) -> list[Page]:
-        return [*engines(**{label: "eu"}), *states(**{label: "eu"}), *engines(shift_s=DAY_S // 2, **{label: "us"}), *states(gpus=8, **{label: "us"})]
+        return [*engines(**{label: "eu"}), *states(**{label: "eu"}),
+                *engines(shift_s=DAY_S // 2, **{label: "us"}), *states(gpus=8, **{label: "us"})]
 
     return {
         "plain": engines() + states(),

@@ -52,7 +52,8 @@ class Live(UsageCase):
         self.assertGreater(after["attainment"], 0.95)
         # The baselines have the minimum too.
         self.assertAlmostEqual(after["saved_gpu_hours"], 0, delta=1e-4)
-        self.assertRegex(models.run("usage").stdout, r"chat +smallest fixed fleet( +-){4}\n\nThe saving is .*\nchat: less than a day is too short")
+        self.assertRegex(models.run("usage").stdout,
+                         r"chat +smallest fixed fleet( +-){4}\n\nThe saving is .*\nchat: less than a day is too short")
 
         models.configure({"price": 0})
         until(lambda: models.rows()["chat"]["cost_per_hour"] == 0, "the new price applies")
@@ -174,7 +175,8 @@ class Stored(UsageCase):
         self.assertAlmostEqual(code["advised_gpu_hours"] / 48, 5.1, delta=0.2)
         self.assertRegex(self.offline("usage", "--journal", "journal").stdout,
                          r"WITH DYNAPLAN\nchat .* -\ncode .* 4\d\d at 9[\d.]+% \*\n(.*\n){3}"
-                         r"chat +smallest fleet: fixed 8 +48 +384 at [\d.]+% +288 at 99% +96 \(25%\) +768 +576 +192 \(25%\)\ncode +none( +-){7}\n"
+                         r"chat +smallest fleet: fixed 8 +48 +384 at [\d.]+% +288 at 99% +96 \(25%\) +768 +576 +192 \(25%\)\n"
+                         r"code +none( +-){7}\n"
                          r"total +- +48 +384 .* 192 \(25%\)\n\n.*\nThe real GPU-hours are within \d+% of")
 
     def test_what_if(self) -> None:
@@ -269,7 +271,8 @@ class Saving(UsageCase):
         self.write_takeover("chat")
         stored = ledger_records.baselines((0, 300, 10, 10))
         for data, name, warning in ((stored, "fixed 10", "^$"), (stored[:100] + b"x", "fixed 12", "baseline is ignored.*damaged"),
-                                    (ledger_records.baselines((0, 300, 10, 10), version=2), "fixed 12", "baseline is ignored.*newer version")):
+                                    (ledger_records.baselines((0, 300, 10, 10), version=2), "fixed 12",
+                                     "baseline is ignored.*newer version")):
             ledger_records.write_baselines(self.folder / "journal" / "chat.ledger", data)
             done = self.offline("usage", "--journal", "journal")
             self.assertIn(f"as before: {name} ", done.stdout)

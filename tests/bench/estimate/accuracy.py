@@ -127,7 +127,8 @@ class Benchmark:
 
 
 def print_cells(cells: list[Cell], marks: bool) -> None:
-    print("| Workload | Fleet | TTFT/ITL | Closed loop | Error | Attainment | Stated saving | True saving | Confidence |\n" + "|---" * 9 + "|")
+    print("| Workload | Fleet | TTFT/ITL | Closed loop | Error | Attainment | Stated saving | True saving | Confidence |\n"
+          + "|---" * 9 + "|")
     for c in cells:
         w, row = c.workload, c.estimate
         print(f"| {w.tenant}, {w.profile}{', two roles' if w.two_roles else ''} | {c.fleet} "
@@ -136,7 +137,8 @@ def print_cells(cells: list[Cell], marks: bool) -> None:
               f"| {row['confidence']} |" + (f" {w.name}, today {c.today.attainment:.1%}: {' '.join(row['marks'])}" if marks else ""))
     errors = [c.error() for c in cells]
     high = [c.error() for c in cells if c.estimate["confidence"] == "high"]
-    print(f"\nErrors of the cost: {min(errors):+.0%} to {max(errors):+.0%}; within 10% in {sum(abs(e) <= 0.1 for e in errors)} of {len(cells)}")
+    print(f"\nErrors of the cost: {min(errors):+.0%} to {max(errors):+.0%}; "
+          f"within 10% in {sum(abs(e) <= 0.1 for e in errors)} of {len(cells)}")
     print(f"At high confidence: {len(high)} cells" + (f", {min(high):+.1%} to {max(high):+.1%}" if high else ""))
     print(f"The range has the true saving in {sum(c.stated()[0] <= c.saving() <= c.stated()[1] for c in cells)}; its median width is "
           f"{100 * statistics.median(c.stated()[1] - c.stated()[0] for c in cells):.0f} points")
