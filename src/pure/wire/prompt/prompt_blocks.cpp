@@ -53,9 +53,10 @@ bool is_kept_prefix(std::uint64_t blocks) {
 
 Result<PromptBlocks> parse_block_hashes(std::string_view text) {
     PromptBlocks prompt;
+    const bool is_list = text.starts_with('[') && text.ends_with(']');
     // RAGPulse names the parts of a prompt in an object, without their lengths.
-    if (is_missing_value(text) || text.starts_with('{')) return prompt;
-    if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
+    if (!is_list && (is_missing_value(text) || text.starts_with('{'))) return prompt;
+    if (is_list) text = text.substr(1, text.size() - 2);
     PromptBlocks::Prefix prefix;
     for (take_run(text, hash_separators); !text.empty(); take_run(text, hash_separators)) {
         const std::string_view item = take_hash_item(text);
