@@ -172,10 +172,8 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
         ->type_name("NAME=FIELD=VALUE,...")
         ->allow_extra_args(false);
     simulate
-        ->add_option(
-            "--against", a->against,
-            "What you run today: fixed=N, fixed=PREFILL,DECODE, hpa=PERCENT, keda-vllm or keda-llm-d "
-            "(default: the smallest fixed fleet that reaches slo_attainment)")
+        ->add_option("--against", a->against,
+                     "Judge against what you run today, such as fixed=6, hpa=70 or keda-vllm")
         ->type_name("BASELINE");
     a->fleet.add_to(*simulate);
     simulate->add_option("--seeds", a->run.seeds, "Runs per policy (default: 3)")

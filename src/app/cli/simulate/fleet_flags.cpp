@@ -68,7 +68,7 @@ Result<sim::Fault> parse_fault(const std::string& text) {
 
 void FleetFlags::add_to(CLI::App& simulate) {
     add_between(simulate, "--startup", said_.startup_s,
-                "Replica startup time in seconds (default: as measured, or startup_time_s)", 0.0, 86'400.0,
+                "Replica startup time in seconds (default: measured, or startup_time_s)", 0.0, 86'400.0,
                 "Options");
     add_between(simulate, "--startup-spread", said_.role.startup.spread,
                 "Log-normal sigma of the startup time", 0.0, 3.0);
