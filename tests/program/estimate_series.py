@@ -70,7 +70,7 @@ def summed(pages: list[Page], **labels: str | None) -> list[Page]:
 def behind_a_balancer() -> list[Page]:
     first, second = (engine(name, lambda _: 2.0) for name in "ab")
     return [first._replace(series={key: [(a + 2 * values[-1], b + 3 * values[-1])[i % 2]
-                                        for i, (a, b) in enumerate(zip(values, second.series[key]))]
+                                         for i, (a, b) in enumerate(zip(values, second.series[key]))]
                                    for key, values in first.series.items()}, times=range(0, DAY_S // 10 + 1, SCRAPE_S // 10))]
 
 
