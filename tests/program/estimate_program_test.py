@@ -135,7 +135,8 @@ class RealPrometheus(Estimate):
                 self.assertTrue(0.5 < models[name]["advised_gpu_hours"] / models[name]["gpu_hours"] < 1.2, models[name])
                 # The prefill engines have no prefill time.
                 marks = {"under_a_week", "startup_assumed", "gpus_assumed"} | ({"capacity_bound"} if "roles" in name else set())
-                self.assertEqual(set(models[name]["marks"]) - {"beyond_seen"}, marks | ({"itl_per_token"} if "sglang" in name else set()))
+                marks |= {"itl_per_token"} if "sglang" in name else set()
+                self.assertEqual(set(models[name]["marks"]) - {"beyond_seen", "far_beyond_seen"}, marks)
         total = models.pop("total")
         self.assertEqual(len(models), 14)
         self.assertAlmostEqual(total["gpu_hours"], sum(model["gpu_hours"] for model in models.values() if model["advised_gpu_hours"]))
