@@ -95,16 +95,22 @@ Cost cost_of(const model::PassModel& model, const std::vector<StepWork>& steps, 
     return cost;
 }
 
-// The highest load that a replica has had for some time, without a queue.
-double highest_carried(const wire::RoleHistory& role, const std::vector<double>& load) {
-    constexpr std::size_t most_left_out = 30;
-    constexpr std::size_t one_in = 50;
+// The loads that a replica has had without a queue, highest first.
+std::vector<double> carried_loads(const wire::RoleHistory& role, const std::vector<double>& load) {
     std::vector<double> values;
     for (std::size_t i = 0; i < load.size(); ++i) {
         if (role.steps[i].replicas > 0.0 && load[i] > 0.0 && !is_overloaded(role, i))
             values.push_back(load[i] / role.steps[i].replicas);
     }
     std::ranges::sort(values, std::greater{});
+    return values;
+}
+
+// The highest load that a replica has carried for some time.
+double highest_carried(const wire::RoleHistory& role, const std::vector<double>& load) {
+    constexpr std::size_t most_left_out = 30;
+    constexpr std::size_t one_in = 50;
+    const std::vector<double> values = carried_loads(role, load);
     return values.empty() ? 1.0 : values[std::min(most_left_out, values.size() / one_in)];
 }
 
@@ -179,6 +185,9 @@ HistoryLoad load_of(const wire::RoleHistory& role, double step_s, plan::EngineKi
     if (found.is_bound) {
         for (double& load : found.load) load *= least_carried / found.carried;
         found.carried = least_carried;
+        // The bound leaves out the short peaks, but a replica has served those too.
+        if (const std::vector<double> peaks = carried_loads(role, found.load); !peaks.empty())
+            found.saturation = std::max(found.saturation, peaks.front());
     }
     add_queues(steps, step_s, found.load);
     return found;
