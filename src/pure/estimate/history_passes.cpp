@@ -29,7 +29,8 @@ model::PassSample prefill_pass(const StepWork& s, double prefilling) {
 
 // In order of `key`, into parts of equal weight.
 template <class Key>
-std::vector<Steps> divided(Steps steps, std::size_t parts, const Key& key) {
+std::vector<Steps> divided(const Steps& unsorted, std::size_t parts, const Key& key) {
+    Steps steps = unsorted;
     std::ranges::stable_sort(steps, {}, key);
     double whole = 0.0;
     for (const StepWork* step : steps) whole += step->weight();
