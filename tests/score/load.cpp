@@ -33,6 +33,7 @@ const std::vector<LoadClass>& load_classes() {
                                                 {"engines", engine_hours},
                                                 {"limits", both<limited_hours, symptom_days>},
                                                 {"upgrades", upgrade_days},
+                                                {"changes", change_days},
                                                 {"late-acknowledgement", late_acknowledgement_hours},
                                                 {"lost-replicas", lost_replica_hours},
                                                 {"pools", pool_days},

@@ -70,6 +70,7 @@ std::vector<Load> small_days();
 std::vector<Load> bursty_days();
 std::vector<Load> symptom_days();
 std::vector<Load> upgrade_days();
+std::vector<Load> change_days();
 std::vector<Load> pool_days();
 std::vector<Load> budget_days();
 
