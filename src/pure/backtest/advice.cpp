@@ -38,6 +38,7 @@ public:
         conditions_.minimum = moment.minimum;
         conditions_.maximum = moment.maximum;
         conditions_.headroom = moment.headroom;
+        conditions_.periodic = patterns_.recurring(0.0).has_value();
         conditions_.dead_band = dead_band(level, recent_.swing(1.0));
         // The load of this moment is not known yet, so the candidates are judged by that of the last one.
         tuner_.add({.end = s.now + moment.seconds,

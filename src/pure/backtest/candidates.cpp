@@ -14,6 +14,13 @@ double replicas_for(double load, const Conditions& c) {
     return std::min(c.maximum, std::ceil(exact - rounding));
 }
 
+double next_minimum(double minimum) {
+    constexpr double spacing = 1.2;
+    return std::max(minimum + 1.0, std::floor(minimum * spacing));
+}
+
+constexpr std::size_t most_minimums = 32;  // reach about 450 replicas
+
 }  // namespace
 
 double window_s_of(std::size_t window, double startup_s) {
@@ -44,7 +51,7 @@ double Candidates::floor_of(std::size_t minimum, const Conditions& c) const {
 }
 
 bool Candidates::is_called_for(std::size_t minimum, double now) const {
-    constexpr double least_patience_s = 1200.0;
+    constexpr double least_patience_s = 3600.0;
     constexpr double patience_factor = 2.0;
     const Fleets& own = fleets_[minimum];
     if (minimum == 0 || !own.first_needed) return minimum == 0;
@@ -52,17 +59,35 @@ bool Candidates::is_called_for(std::size_t minimum, double now) const {
            std::max(least_patience_s, patience_factor * (own.last_needed - *own.first_needed));
 }
 
+Evidence Candidates::evidence(const Totals& all) const {
+    // Loads that are only a little higher than the expected ones still show how high those can get.
+    constexpr double room = 1.3;
+    Evidence evidence{.totals = all};
+    std::optional<double> expected;
+    for (std::size_t minimum = 1; minimum < fleets_.size() && fleets_[minimum].excess; ++minimum) {
+        const Excess& excess = *fleets_[minimum].excess;
+        if (excess.expected_for_s() >= 0.0) {
+            expected.reset();
+        } else if (!expected) {
+            expected = minimum_of(minimum);
+        }
+        if (!expected || minimum_of(minimum) < room * *expected) continue;
+        evidence.ceiling = minimum;
+        evidence.totals.add(excess.totals, -1.0);
+        break;
+    }
+    return evidence.totals.seconds > 0.0 && all.work > 0.0 ? evidence : Evidence{.totals = all};
+}
+
 void Candidates::fit_minimums(double highest, double past_s) {
-    constexpr double spacing = 1.2;
-    constexpr double reach = 1.1;     // times the highest load, for its noise
-    constexpr std::size_t most = 32;  // reach about 450 replicas
+    constexpr double reach = 1.1;  // times the highest load, for its noise
     // The spare one keeps a minimum from coming and going.
     while (fleets_.size() > 3 && fleets_[fleets_.size() - 3].minimum * unit_ > reach * highest)
         fleets_.pop_back();
-    while (fleets_.size() < most && fleets_.back().minimum * unit_ < reach * highest) {
+    while (fleets_.size() < most_minimums && fleets_.back().minimum * unit_ < reach * highest) {
         Fleets next = fleets_.back();
         next.first_needed.reset();
-        next.minimum = std::max(next.minimum + 1.0, std::floor(next.minimum * spacing));
+        next.minimum = next_minimum(next.minimum);
         for (float& paid : next.paid)
             paid = std::max(paid, static_cast<float>(next.minimum * unit_ * past_s));
         fleets_.push_back(std::move(next));
@@ -117,19 +142,35 @@ void Candidates::run(const Round& round, const Conditions& c) {
             own.first_needed = own.first_needed.value_or(round.now);
             own.last_needed = round.now;
         }
+        const bool exceeded = demand > minimum_of(minimum);
+        if (exceeded && !own.excess) own.excess.emplace();
+        if (own.excess) {
+            own.excess->pass(round.seconds, exceeded);
+            own.excess->totals.fade(round.kept / round.rescaled, round.rescaled);
+            if (exceeded) own.excess->totals.add(round.totals);
+        }
         if (round.fresh) std::ranges::fill(own.waiting, 0.0F);
         for (std::size_t rule = 0; rule < rule_count; ++rule) {
             own.paid[rule] = kept * own.paid[rule] + std::max(counts.paid.at(rule), floor) * seconds;
             own.missed[rule] *= kept;
             own.aside[rule] *= kept;
+            own.running[rule] *= kept;
             const double ready =
                 static_cast<double>(std::max(counts.ready.at(rule), floor)) + c.quick_replicas;
             if (own.waiting[rule] <= 0.0F && demand <= ready) continue;
             ShadowQueue queue{static_cast<double>(own.waiting[rule])};
-            (round.sets_aside ? own.aside : own.missed)[rule] +=
+            (round.sets_aside ? own.running : own.missed)[rule] +=
                 static_cast<float>(queue.serve(demand, ready, round.seconds) * round.load * round.seconds);
             own.waiting[rule] = static_cast<float>(queue.waiting);
         }
+    }
+}
+
+void Candidates::end_incident(bool stands_out) {
+    for (Fleets& own : fleets_) {
+        std::vector<float>& sums = stands_out ? own.aside : own.missed;
+        for (std::size_t rule = 0; rule < rule_count; ++rule)
+            sums[rule] += std::exchange(own.running[rule], 0.0F);
     }
 }
 
@@ -153,10 +194,35 @@ void Candidates::scale(double factor) {
 
 void Candidates::settle(double share) { unit_ = std::pow(unit_, 1.0 - share); }
 
+void Candidates::shift_minimums(double factor) {
+    constexpr double slack = 0.1;  // replicas; the factor is not more exact
+    const auto shifted = [&](std::size_t old) { return std::ceil(factor * minimum_of(old) - slack); };
+    const std::size_t last = fleets_.size() - 1;
+    std::vector<Fleets> fleets{fleets_.front()};
+    std::size_t below = 0;  // the old minimums on either side of a new one
+    std::size_t above = 0;
+    while (fleets.size() < most_minimums && fleets.back().minimum < shifted(last)) {
+        const double minimum = next_minimum(fleets.back().minimum);
+        while (below < last && shifted(below + 1) <= minimum) ++below;
+        while (above < last && shifted(above) < minimum) ++above;
+        Fleets& own = fleets.emplace_back(fleets_[below]);
+        own.minimum = minimum;
+        own.first_needed = fleets_[above].first_needed;
+        own.last_needed = fleets_[above].last_needed;
+        if (above <= below) continue;
+        const auto share = static_cast<float>((minimum - shifted(below)) / (shifted(above) - shifted(below)));
+        for (std::size_t rule = 0; rule < rule_count; ++rule)
+            own.paid[rule] = std::lerp(own.paid[rule], fleets_[above].paid[rule], share);
+    }
+    fleets_ = std::move(fleets);
+    unit_ = 1.0;
+}
+
 bool Candidates::is_sound() const {
     return unit_ > 0.0 && !fleets_.empty() && std::ranges::all_of(fleets_, [](const Fleets& f) {
                return f.paid.size() == rule_count && f.missed.size() == rule_count &&
-                      f.aside.size() == rule_count && f.waiting.size() == rule_count;
+                      f.aside.size() == rule_count && f.waiting.size() == rule_count &&
+                      f.running.size() == rule_count;
            });
 }
 

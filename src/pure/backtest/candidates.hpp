@@ -2,12 +2,15 @@
 // forecast, a margin on it, a scale-down window and a minimum. Loads are in replicas.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <utility>
 #include <vector>
 
+#include "backtest/excess.hpp"
 #include "backtest/shadow_fleet.hpp"
 #include "forecast/load/patterns.hpp"
 
@@ -23,6 +26,8 @@ struct Conditions {
     double dead_band = 0.0;               // a scale-down needs room for this much more load
     double quick_replicas = 0.0;          // that a pool can add without a delay
     bool idle = false;                    // the role goes to its minimum without a window
+    bool periodic = false;                // the load has a period
+    bool replacing = false;               // replicas have been lost, and are not back yet
     double usual_margin = 0.0;            // for a load about which nothing is known
     std::optional<double> utilization{};  // these three are settings; this one replaces the headroom
     std::optional<double> fixed_margin{};
@@ -61,7 +66,8 @@ inline constexpr Candidate ample{.forecast = forecast_kinds - 1, .window = usual
 struct Round {
     double now = 0.0;  // at its end
     double seconds = 0.0;
-    double kept = 1.0;        // the factor on the sums of earlier rounds
+    double kept = 1.0;        // the factor on the sums of earlier rounds,
+    double rescaled = 1.0;    // and the part of it that is a change of the unit
     bool fresh = false;       // what came before is unknown, so each fleet has its replicas at once
     bool sets_aside = false;  // its misses; see Incidents
     double inherited = 0.0;   // ready replicas that each fleet has without having ordered them
@@ -69,6 +75,15 @@ struct Round {
     double demand = 0.0;  // as in Moment
     double load_factor = 1.0;
     forecast::Forecasts forecasts{};
+    Totals totals{};  // of this round alone
+};
+
+// The part of the past that counts.
+struct Evidence {
+    double aside_share = 1.0;  // of the misses that are set aside
+    // A minimum. Higher loads are over, so what happened at them is left out.
+    std::optional<std::size_t> ceiling{};
+    Totals totals{};  // of the rounds that count
 };
 
 class Candidates {
@@ -83,24 +98,35 @@ public:
     // Keeps minimums up to this load. A new one counts as if it had been in force for `past_s`.
     void fit_minimums(double highest, double past_s);
     void run(const Round&, const Conditions&);
+    // The misses since the last call are set aside, or else are ordinary ones.
+    void end_incident(bool stands_out);
     void count_what_is_aside();
     // The unit of load has changed. The sums follow with the next round's `kept`.
     void scale(double factor);
     // This share of the sums is now from after the last change of the unit.
     void settle(double share);
+    // The same requests have come to need `factor` times the replicas. Each minimum takes over the past of
+    // the one that served as many.
+    void shift_minimums(double factor);
 
     [[nodiscard]] std::size_t minimums() const { return fleets_.size(); }
     [[nodiscard]] double minimum_of(std::size_t minimum) const;
     // The incidents that call for this minimum may still go on. Those that have come for an hour are expected
     // for two more, and those that have come for days, for days.
     [[nodiscard]] bool is_called_for(std::size_t minimum, double now) const;
-    // `aside_share` of the misses that are set aside count.
-    [[nodiscard]] Sums sums_of(const Candidate& c, double aside_share = 1.0) const {
+    // Leaves the loads that are over out of `all` rounds.
+    [[nodiscard]] Evidence evidence(const Totals& all) const;
+    // The fleet whose minimum is the ceiling differs from the others only at the loads below it. So its sums
+    // are what all of them have from the loads above.
+    [[nodiscard]] Sums sums_of(const Candidate& c, const Evidence& evidence = {}) const {
         const std::size_t rule = rule_of(c);
-        const Fleets& own = fleets_[c.minimum];
-        return {static_cast<double>(own.paid[rule]),
-                static_cast<double>(own.missed[rule]) + aside_share * static_cast<double>(own.aside[rule]),
-                static_cast<double>(starts_.at(rule))};
+        Sums sums = fleets_[c.minimum].sums(rule, evidence.aside_share);
+        sums.starts = static_cast<double>(starts_.at(rule));
+        if (!evidence.ceiling) return sums;
+        const Sums above = fleets_[*evidence.ceiling].sums(rule, evidence.aside_share);
+        sums.paid += minimum_of(*evidence.ceiling) * evidence.totals.seconds - above.paid;
+        sums.missed = std::max(0.0, sums.missed - above.missed);
+        return sums;
     }
     [[nodiscard]] static double margin_of(std::size_t margin, double load_factor, const Conditions&);
 
@@ -136,9 +162,24 @@ private:
         std::vector<float> missed = std::vector<float>(rule_count);
         std::vector<float> aside = std::vector<float>(rule_count);
         std::vector<float> waiting = std::vector<float>(rule_count);
+        std::vector<float> running = std::vector<float>(rule_count);  // misses of the present incident
+        std::optional<Excess> excess;  // empty if the load has never exceeded the minimum
+
+        [[nodiscard]] Sums sums(std::size_t rule, double aside_share) const {
+            return {static_cast<double>(paid[rule]),
+                    static_cast<double>(missed[rule]) +
+                        aside_share * static_cast<double>(aside[rule] + running[rule])};
+        }
         template <class Archive>
         void archive(Archive& a) {
             a(minimum, first_needed, last_needed, paid, missed, aside, waiting);
+            // Release 0.5.0 stored no pauses. Its loads are expected back for a weekend.
+            constexpr double assumed_pause_s = 36.0 * 3600.0;
+            if constexpr (Archive::reading) excess = Excess{.longest_pause_s = assumed_pause_s};
+            std::vector<float> stored;  // most checkpoints fall between incidents
+            if (std::ranges::any_of(running, [](float sum) { return sum != 0.0F; })) stored = running;
+            a.added(stored, excess);
+            if (Archive::reading && !stored.empty()) running = std::move(stored);
         }
     };
     // By rule, without a minimum.

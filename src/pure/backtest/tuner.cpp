@@ -37,6 +37,10 @@ void for_each_rule(const Visit& visit) {
     }
 }
 
+double mean_load(const Totals& totals) {
+    return std::max(totals.seconds > 0.0 ? totals.work / totals.seconds : 0.0, forecast::negligible_load);
+}
+
 double rounded(double value, double parts) { return std::round(value * parts) / parts; }
 
 }  // namespace
@@ -58,10 +62,24 @@ void Tuner::add(const Interval& interval, const Conditions& conditions) {
     open_.missed += interval.missed.value_or(0.0) * interval.seconds;
     for (std::size_t i = 0; i < forecast_kinds; ++i)
         open_.highest.loads.at(i) = std::max(open_.highest.loads.at(i), interval.forecasts.loads.at(i));
+    follow_cost(interval);
     if (open_.seconds < round_s) return;
-    run(std::exchange(open_, {}), conditions);
-    choose(conditions);
-    tuning_ = describe(conditions);
+    const Open ended = std::exchange(open_, {});
+    run(ended, conditions);
+    const Evidence evidence = candidates_.evidence(all_);
+    choose(evidence, conditions);
+    tuning_ = describe(evidence, conditions);
+}
+
+// The forecasts have followed the load already. The minimums and the sums are still of the earlier cost.
+void Tuner::follow_cost(const Interval& interval) {
+    const double factor =
+        cost_.add(interval.requests, interval.served * interval.seconds, interval.seconds, mean_load(all_));
+    if (factor == 1.0) return;
+    candidates_.shift_minimums(factor);
+    chosen_.minimum = 0;
+    highest_ *= factor;
+    rescaled_ *= factor;
 }
 
 void Tuner::run(const Open& open, const Conditions& conditions) {
@@ -72,31 +90,33 @@ void Tuner::run(const Open& open, const Conditions& conditions) {
     if (open.fresh) fresh_at_ = now_;
     // The measured load needs time to settle, and until then the shadow fleets could not have ordered for it.
     const bool begins = now_ - fresh_at_ <= forecast::level_window_s + conditions.startup_s;
+    // A time that says nothing about misses counts as on budget.
+    const double real_missed =
+        load * (open.missed + conditions.error_budget * (open.seconds - open.judged_s));
     const Round round{.now = now_,
                       .seconds = open.seconds,
                       .kept = kept * rescaled,
+                      .rescaled = rescaled,
                       .fresh = open.fresh,
                       .sets_aside = incidents_.sets_aside(),
                       .inherited = begins ? open.ready / open.seconds : 0.0,
                       .load = load,
                       .demand = demand_of(load, load_factor_, conditions.headroom),
                       .load_factor = load_factor_,
-                      .forecasts = open.highest};
+                      .forecasts = open.highest,
+                      .totals = {open.seconds, open.work, real_missed}};
     highest_ = std::max(kept * highest_, open.highest[ForecastKind::level]);
-    candidates_.fit_minimums(highest_, seconds_ / rescaled);
+    candidates_.fit_minimums(highest_, all_.seconds / rescaled);
     chosen_.minimum = std::min(chosen_.minimum, candidates_.minimums() - 1);
-    seconds_ = kept * seconds_ + round.seconds;
-    work_ = round.kept * work_ + open.work;
-    // A time that says nothing about misses counts as on budget.
-    real_missed_ = round.kept * real_missed_ +
-                   load * (open.missed + conditions.error_budget * (open.seconds - open.judged_s));
-    candidates_.settle(round.seconds / seconds_);
+    all_.fade(kept, rescaled);
+    all_.add(round.totals);
+    candidates_.settle(round.seconds / all_.seconds);
     calibrate(open, round, conditions);
 
     const double missed_before = round.kept * candidates_.sums_of(ample).missed;
     candidates_.run(round, conditions);
     const double missed = std::max(0.0, candidates_.sums_of(ample).missed - missed_before);
-    if (incidents_.add(missed, round, mean_load(), conditions.startup_s)) candidates_.count_what_is_aside();
+    incidents_.add(missed, round, mean_load(all_), conditions.startup_s, candidates_);
 }
 
 // One slow factor on the load makes the shadow of the real fleet miss as often as the real fleet does.
@@ -105,6 +125,7 @@ void Tuner::calibrate(const Open& open, const Round& round, const Conditions& co
     constexpr double most_budgets = 10.0;    // a larger surprise is an incident, and counts as this much
     constexpr double most_weight = 2.0;      // of a high load
     constexpr double longest_wait_s = 10.0;  // behind a longer queue, all requests miss on any factor
+    constexpr double first_haste = 8.0;
     constexpr double least_factor = 0.75;
     constexpr double most_factor = 1.4;
     if (round.fresh) real_ = {};
@@ -113,14 +134,24 @@ void Tuner::calibrate(const Open& open, const Round& round, const Conditions& co
     if (open.judged_s <= 0.0 || real_.waiting >= longest_wait_s * ready) return;
     const double surprise = std::clamp((open.missed / open.judged_s - expected) / conditions.error_budget,
                                        -most_budgets, most_budgets);
-    const double weight = std::min(most_weight, round.load / mean_load());
+    // Without a history, the factor is a guess, and rises faster. A lost replica says nothing against it.
+    const double haste = surprise > 0.0 && !conditions.replacing
+                             ? 1.0 + first_haste * prior_s / (prior_s + all_.seconds)
+                             : 1.0;
+    const double weight = haste * std::min(most_weight, round.load / mean_load(all_));
     load_factor_ =
         std::clamp(load_factor_ * std::exp(change_per_budget_s * surprise * weight * open.judged_s),
                    least_factor, most_factor);
 }
 
+// One incident in the first hour says much more than one in a week, unless a period will foresee the next.
+double Tuner::caution(const Conditions& conditions) const {
+    constexpr double young_s = 3600.0;
+    return conditions.periodic ? 0.0 : std::exp(-all_.seconds / young_s);
+}
+
 // The misses that a candidate may have had, in replica-seconds of the load.
-double Tuner::allowed_misses(const Conditions& conditions) const {
+double Tuner::allowed_misses(const Evidence& evidence, const Conditions& conditions) const {
     constexpr double planned_share =
         0.8;  // of the budget; the best of the past does a little worse in the future
     // The real fleet does better than its candidates where it reacts to a breach, and worse where they fit
@@ -128,17 +159,18 @@ double Tuner::allowed_misses(const Conditions& conditions) const {
     constexpr double most_taken = 0.5;
     constexpr double passed_factor = 1.5;
     constexpr double half_evidence_s = 12.0 * 3600.0;
-    const double excused = incidents_.excused(mean_load());
-    const double planned = planned_share * conditions.error_budget * mean_load();
-    const double unspent = 1.0 - std::max(0.0, real_missed_ - excused) / (planned * seconds_);
+    const double seconds = evidence.totals.seconds;
+    const double excused = incidents_.excused(mean_load(all_), caution(conditions));
+    const double planned = planned_share * conditions.error_budget * mean_load(evidence.totals);
+    const double unspent = 1.0 - std::max(0.0, evidence.totals.real_missed - excused) / (planned * seconds);
     const double passed =
-        std::clamp(passed_factor * unspent * seconds_ / (seconds_ + half_evidence_s), -most_taken, 1.0);
-    return (1.0 + passed) * planned * (seconds_ + prior_s);
+        std::clamp(passed_factor * unspent * seconds / (seconds + half_evidence_s), -most_taken, 1.0);
+    return (1.0 + passed) * planned * (seconds + prior_s);
 }
 
 // The score is in replica-seconds: those that were paid for, and a price on misses. The price is finite, so a
 // hopeless load does not buy the whole budget.
-void Tuner::choose(const Conditions& conditions) {
+void Tuner::choose(Evidence evidence, const Conditions& conditions) {
     constexpr double start_cost = 0.5;     // start-up times, on top of the start itself
     constexpr double minimum_share = 0.1;  // of a minimum is charged for the time of the prior
     constexpr double change_s = 30.0;      // of the mean load; a smaller advantage changes nothing
@@ -148,13 +180,19 @@ void Tuner::choose(const Conditions& conditions) {
     constexpr double first_bare_share = 0.3;
     // The budget is for surprises. It is no reason to miss a peak that comes on time.
     constexpr double foreseen_share = 0.2;
-    const double bare_share = small_share + first_bare_share * prior_s / (prior_s + seconds_);
+    const double bare_share = small_share + first_bare_share * prior_s / (prior_s + evidence.totals.seconds);
 
     const double price = 1.0 / conditions.error_budget;
-    const double prior = prior_s * mean_load();
-    const double allowed = allowed_misses(conditions);
-    const double advantage = tuning_ ? change_s * mean_load() : 0.0;
-    const double aside_share = incidents_.counted_share(mean_load());
+    const double prior = prior_s * mean_load(evidence.totals);
+    const double allowed = allowed_misses(evidence, conditions);
+    const double advantage = tuning_ ? change_s * mean_load(evidence.totals) : 0.0;
+    // The starts are not known by load, so they are taken to go with the work.
+    const double start_s =
+        start_cost * conditions.startup_s * (evidence.ceiling ? evidence.totals.work / all_.work : 1.0);
+    // Caution buys a minimum, which ends when the caution does. A long window would outlast it.
+    Evidence proven = evidence;
+    proven.aside_share = incidents_.counted_share(mean_load(all_), 0.0);
+    evidence.aside_share = incidents_.counted_share(mean_load(all_), caution(conditions));
     const Candidate last = chosen_;
     constexpr double never = std::numeric_limits<double>::infinity();
     double least = never;
@@ -168,17 +206,22 @@ void Tuner::choose(const Conditions& conditions) {
         if (!incidents_go_on && c.margin > ample.margin &&
             candidate_margins.at(c.margin - 1) > conditions.usual_margin)
             return;
-        const Candidates::Sums bare = candidates_.sums_of(c, aside_share);
-        const Candidate with_period{static_cast<std::size_t>(ForecastKind::period), c.window, c.margin, 0};
+        const Candidates::Sums bare = candidates_.sums_of(c, proven);
+        const auto missed_with = [&](ForecastKind kind) {
+            return candidates_
+                .sums_of({static_cast<std::size_t>(kind), c.window, c.margin, 0}, {evidence.aside_share})
+                .missed;
+        };
+        // What a period or the calendar has seen coming, also at loads that have stayed away for a holiday.
         const double foreseen =
-            c.forecast < with_period.forecast
-                ? std::max(0.0, bare.missed - candidates_.sums_of(with_period, aside_share).missed)
+            c.forecast == static_cast<std::size_t>(ForecastKind::level)
+                ? std::max({0.0, missed_with(ForecastKind::level) - missed_with(ForecastKind::period),
+                            missed_with(ForecastKind::trend) - missed_with(ForecastKind::yesterday)})
                 : 0.0;
-        const double common = prior * unusual_share(c, conditions) +
-                              start_cost * conditions.startup_s * bare.starts +
+        const double common = prior * unusual_share(c, conditions) + start_s * bare.starts +
                               price * (bare_share * bare.missed + foreseen_share * foreseen);
         for (; c.minimum < minimum_costs.size(); ++c.minimum) {
-            const Candidates::Sums sums = candidates_.sums_of(c, aside_share);
+            const Candidates::Sums sums = candidates_.sums_of(c, evidence);
             const double score = common + sums.paid + minimum_costs[c.minimum] -
                                  (c == last ? advantage : 0.0) +
                                  price * (small_share * sums.missed + std::max(0.0, sums.missed - allowed));
@@ -189,9 +232,11 @@ void Tuner::choose(const Conditions& conditions) {
     });
 }
 
-Tuning Tuner::describe(const Conditions& conditions) const {
-    const Candidates::Sums sums = candidates_.sums_of(chosen_);
-    const double allowed = conditions.error_budget * work_;
+Tuning Tuner::describe(const Evidence& evidence, const Conditions& conditions) const {
+    const Candidates::Sums sums = candidates_.sums_of(chosen_, evidence);
+    const double seconds = evidence.totals.seconds;
+    const double work = evidence.totals.work;
+    const double allowed = conditions.error_budget * work;
     const double minimum = candidates_.minimum_of(chosen_.minimum);
     Tuning tuning{
         .forecast = static_cast<ForecastKind>(chosen_.forecast),
@@ -199,16 +244,16 @@ Tuning Tuner::describe(const Conditions& conditions) const {
         .window = Seconds{conditions.fixed_window_s.value_or(
             std::round(window_s_of(chosen_.window, conditions.startup_s)))},
         .minimum = Replicas{std::llround(std::min(minimum, conditions.maximum))},
-        .tested = Seconds{std::round(seconds_)},
-        .attainment = work_ > 0.0 ? rounded(std::clamp(1.0 - sums.missed / work_, 0.0, 1.0), 10'000.0) : 1.0,
-        .replicas = rounded(sums.paid / seconds_, 100.0),
+        .tested = Seconds{std::round(seconds)},
+        .attainment = work > 0.0 ? rounded(std::clamp(1.0 - sums.missed / work, 0.0, 1.0), 10'000.0) : 1.0,
+        .replicas = rounded(sums.paid / seconds, 100.0),
         .reaches_setting = sums.missed <= allowed};
     if (tuning.reaches_setting) return tuning;
     for_each_rule([&](Candidate c) {
         for (; c.minimum < candidates_.minimums(); ++c.minimum) {
-            const Candidates::Sums other = candidates_.sums_of(c);
+            const Candidates::Sums other = candidates_.sums_of(c, evidence);
             if (other.missed > allowed) continue;
-            const double replicas = rounded(other.paid / seconds_, 100.0);
+            const double replicas = rounded(other.paid / seconds, 100.0);
             tuning.replicas_to_reach = std::min(tuning.replicas_to_reach.value_or(replicas), replicas);
             return;
         }
@@ -219,20 +264,17 @@ Tuning Tuner::describe(const Conditions& conditions) const {
 void Tuner::scale(double factor) {
     if (factor == 1.0) return;
     candidates_.scale(factor);
+    cost_.scale(factor);
     open_.work *= factor;
     for (double& load : open_.highest.loads) load *= factor;
     highest_ *= factor;
     rescaled_ *= factor;
 }
 
-double Tuner::mean_load() const {
-    return std::max(seconds_ > 0.0 ? work_ / seconds_ : 0.0, forecast::negligible_load);
-}
-
 bool Tuner::is_sound() const {
     return chosen_.forecast < forecast_kinds && chosen_.window < candidate_windows.size() &&
            chosen_.margin < candidate_margins.size() && chosen_.minimum < candidates_.minimums() &&
-           rescaled_ > 0.0 && load_factor_ > 0.0 && seconds_ >= 0.0 &&
+           rescaled_ > 0.0 && load_factor_ > 0.0 && all_.seconds >= 0.0 &&
            (!tuning_ || tuning_->forecast <= ForecastKind::last_week);
 }
 

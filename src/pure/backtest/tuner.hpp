@@ -6,6 +6,7 @@
 
 #include "backtest/candidates.hpp"
 #include "backtest/incidents.hpp"
+#include "backtest/usual_cost.hpp"
 
 namespace dynaplan::backtest {
 
@@ -17,6 +18,8 @@ struct Interval {
     forecast::Forecasts forecasts{};  // at its end
     double ready = 0.0;
     std::optional<double> missed{};  // the share of its requests that more replicas would have served in time
+    double served = 0.0;             // the part of the load that the engines worked on,
+    double requests = 0.0;           // and its requests; 0 if they are not known
 };
 
 // The tuning of a role that has no history.
@@ -33,8 +36,9 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(candidates_, open_, last_end_, now_, fresh_at_, rescaled_, seconds_, work_, real_missed_,
-          incidents_, highest_, real_, load_factor_, chosen_, tuning_);
+        a(candidates_, open_, last_end_, now_, fresh_at_, rescaled_, all_.seconds, all_.work,
+          all_.real_missed, incidents_, highest_, real_, load_factor_, chosen_, tuning_);
+        a.added(cost_);
         if constexpr (Archive::reading) {
             if (!is_sound()) *this = {};
         }
@@ -59,10 +63,11 @@ private:
 
     void run(const Open&, const Conditions&);
     void calibrate(const Open&, const Round&, const Conditions&);
-    [[nodiscard]] double allowed_misses(const Conditions&) const;
-    void choose(const Conditions&);
-    [[nodiscard]] Tuning describe(const Conditions&) const;
-    [[nodiscard]] double mean_load() const;
+    void follow_cost(const Interval&);
+    [[nodiscard]] double caution(const Conditions&) const;
+    [[nodiscard]] double allowed_misses(const Evidence&, const Conditions&) const;
+    void choose(Evidence, const Conditions&);
+    [[nodiscard]] Tuning describe(const Evidence&, const Conditions&) const;
     [[nodiscard]] bool is_sound() const;
 
     Candidates candidates_;
@@ -71,10 +76,9 @@ private:
     double now_ = 0.0;       // unlike the intervals' clock, it never goes back
     double fresh_at_ = 0.0;  // the first round after the last gap
     double rescaled_ = 1.0;  // since the last round
-    double seconds_ = 0.0;   // decayed sums
-    double work_ = 0.0;
-    double real_missed_ = 0.0;
+    Totals all_;
     Incidents incidents_;
+    UsualCost cost_;
     double highest_ = 0.0;      // of the level; it fades
     ShadowQueue real_;          // of the replicas that really were ready
     double load_factor_ = 1.0;  // makes that shadow miss as often as the real fleet does

@@ -22,6 +22,7 @@ struct TunedRole {
     double now = 0.0;
     double ready = 1000.0;
     double missed = 0.0;
+    double request_s = 0.1;  // the work of a request
 
     Tuning run(double seconds, const LoadAt& load_at) {
         for (int i = 0; i * step_s < seconds; ++i) {
@@ -29,7 +30,9 @@ struct TunedRole {
                               .seconds = step_s,
                               .load = load_at(now),
                               .ready = ready,
-                              .missed = missed};
+                              .missed = missed,
+                              .served = load_at(now),
+                              .requests = load_at(now) * step_s / request_s};
             interval.forecasts.loads.fill(interval.load);
             tuner.add(interval, conditions);
             now += step_s;
@@ -76,6 +79,84 @@ TEST_CASE("tuner: one huge burst buys no minimum, and the tuning admits that it 
         CHECK(tuned.minimum <= Replicas{3});
         CHECK(tuned.attainment < 0.99);
         CHECK_FALSE(tuned.reaches_setting);
+    }
+}
+
+TEST_CASE("tuner: two bursts buy no minimum, and a third does") {
+    TunedRole role;
+    const auto burst_after = [&role](double hours) {
+        role.run(hours * hour, level_at(3.0));
+        role.run(30.0 * minute, level_at(9.0));
+        return role.run(10.0 * minute, level_at(3.0));
+    };
+    role.conditions.startup_s = 600.0;
+    burst_after(14.0);
+    const Tuning second = burst_after(6.0);
+    CHECK(second.minimum == Replicas{0});
+    CHECK(second.margin < 0.2);
+    CHECK(burst_after(6.0).minimum == Replicas{9});
+}
+
+TEST_CASE("tuner: in its first hour, one burst buys a minimum for an hour, unless the load has a period") {
+    for (const bool periodic : {false, true}) {
+        TunedRole role;
+        role.conditions.periodic = periodic;
+        role.run(30.0 * minute, level_at(2.0));
+        role.run(3.0 * minute, level_at(8.0));
+        CHECK(role.run(20.0 * minute, level_at(2.0)).minimum == Replicas{periodic ? 0 : 8});
+        CHECK(role.run(45.0 * minute, level_at(2.0)).minimum == Replicas{0});
+    }
+}
+
+TEST_CASE("tuner: a large load that has gone stops counting, and counts again when it returns") {
+    for (const double factor : {3.0, 10.0}) {
+        TunedRole role;
+        const LoadAt large = [factor](double at) { return factor * bursts_to(4.0)(at); };
+        const Tuning before = role.run(48.0 * hour, large);
+        REQUIRE(before.minimum >= Replicas{std::llround(4.0 * factor)});
+        CHECK(role.run(6.0 * hour, level_at(1.5)).minimum == before.minimum);
+        const Tuning small = role.run(6.0 * hour, level_at(1.5));
+        CHECK(small.minimum <= Replicas{2});
+        CHECK(small.margin < 0.2);
+        CHECK(small.replicas < 2.5);
+        CHECK(small.reaches_setting);
+        CHECK(role.run(hour, large).minimum == before.minimum);
+    }
+}
+
+TEST_CASE("tuner: the bursts of a small load keep their minimum after a large load has gone") {
+    TunedRole role;
+    role.run(48.0 * hour, [](double at) { return 8.0 * bursts_to(4.0)(at); });
+    CHECK(role.run(12.0 * hour, bursts_to(5.0)).minimum == Replicas{5});
+}
+
+TEST_CASE("tuner: bursts that pause each night keep their minimum") {
+    TunedRole role;
+    const LoadAt by_day = [](double at) {
+        return std::fmod(at, 24.0 * hour) < 9.0 * hour ? bursts_to(8.0)(at) : 0.5;
+    };
+    CHECK(role.run(72.0 * hour - minute, by_day).minimum == Replicas{8});
+}
+
+TEST_CASE("tuner: a minimum follows a lasting change in the cost of a request") {
+    for (const double factor : {0.5, 2.0}) {
+        TunedRole role;
+        role.run(30.0 * hour, bursts_to(8.0));
+        role.request_s *= factor;
+        const LoadAt changed = [factor](double at) { return factor * bursts_to(8.0)(at); };
+        CHECK(role.run(2.0 * hour, changed).minimum == Replicas{std::llround(8.0 * factor)});
+        CHECK(role.run(30.0 * hour, changed).minimum == Replicas{std::llround(8.0 * factor)});
+    }
+}
+
+TEST_CASE("tuner: a minimum does not follow a mix of requests that changes within each day") {
+    TunedRole role;
+    for (int day = 0; day < 4; ++day) {
+        for (const double request_s : {0.1, 0.2}) {
+            role.request_s = request_s;
+            const Tuning tuned = role.run(12.0 * hour, bursts_to(8.0));
+            if (day == 3) CHECK(tuned.minimum == Replicas{8});
+        }
     }
 }
 

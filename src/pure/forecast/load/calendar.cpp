@@ -1,6 +1,7 @@
 #include "forecast/load/calendar.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <span>
 
@@ -37,6 +38,13 @@ std::optional<double> Calendar::ahead(std::size_t days_ago, double level, double
     // A rise that has come early today does not come again.
     const double risen = std::min(*highest, level + *highest - before);
     return risen > least_rise_factor * level ? risen : level;
+}
+
+double Calendar::usually_ahead(double level, double seconds) const {
+    std::array<double, 3> days{};
+    for (std::size_t i = 0; i < days.size(); ++i) days.at(i) = ahead(i + 1, level, seconds).value_or(level);
+    std::ranges::sort(days);
+    return days[1];
 }
 
 }  // namespace dynaplan::forecast

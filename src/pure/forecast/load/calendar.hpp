@@ -20,6 +20,8 @@ public:
     [[nodiscard]] std::optional<double> peak(std::size_t days_ago, double seconds) const;
     // Where `level` leads within `seconds` if the load rises as it did then.
     [[nodiscard]] std::optional<double> ahead(std::size_t days_ago, double level, double seconds) const;
+    // The same for a rise that came at this time on two of the last three days, or else `level`.
+    [[nodiscard]] double usually_ahead(double level, double seconds) const;
 
     template <class Archive>
     void archive(Archive& a) {

@@ -129,7 +129,8 @@ void Pipeline::feed_back(const TickStages& stages) {
     for (const Role role : roles_) {
         const Facts& c = facts[role];
         Misses misses = c.misses;
-        if (role == fullest) misses.ttft += ratio(entry.rejected, entry.requests + entry.rejected);
+        const double rejected = ratio(entry.rejected, entry.requests + entry.rejected);
+        if (role == fullest) misses.ttft += rejected;
         if (c.tick.fleet.held_back) misses.ttft = 1.0;
         // Only a trial tells whether replicas prevent the misses of engines that have room and show none.
         const bool little_room =
@@ -142,7 +143,7 @@ void Pipeline::feed_back(const TickStages& stages) {
         const bool telling = !state(role).refused;
         state(role).capacity.measure(c.work, state(role).meter.cost().decode_passes, c.demand, c.tick);
         tune(state(role).tuner, c, telling ? std::optional{shown ? excess : Misses{}} : std::nullopt,
-             stages.recommended[role].scheduled.value_or(Replicas{0}), config_);
+             rejected, stages.recommended[role].scheduled.value_or(Replicas{0}), config_);
         const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
                           c.tick.stuck == Replicas{0};
         const double missed = telling ? std::min(1.0, excess.ttft + excess.itl) : 0.0;

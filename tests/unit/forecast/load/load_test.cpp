@@ -91,6 +91,22 @@ TEST_CASE("patterns: a Monday is expected from last week, and a Saturday only fr
     CHECK(patterns.calendar.ahead(7, 3.0, 300.0) == 3.0);
 }
 
+TEST_CASE("patterns: one holiday hides neither the next mornings nor the same morning a week later") {
+    Patterns patterns;
+    int minute = 0;
+    for (const int day : {3, 4, 9}) {
+        for (; minute < day * 1440 + 9 * 60 - 4; ++minute) {
+            const int hour = minute / 60 % 24;
+            const bool works = minute / 1440 % 7 < 5 && minute / 1440 != 2;
+            const double load = works && hour >= 9 && hour < 18 ? 12.0 : 3.0;
+            patterns.add(load, load, 60.0);
+        }
+        const Forecasts forecasts = patterns.forecasts(3.0, 3.0, 300.0);
+        for (std::size_t kind = 1; kind < forecasts.loads.size(); ++kind)
+            CHECK(forecasts.loads.at(kind) >= 12.0);
+    }
+}
+
 TEST_CASE("calendar: a rise that has already come is not added again, and a gap keeps the time of day") {
     Calendar calendar;
     calendar.add(2.0, 3600.0);

@@ -27,6 +27,8 @@ backtest::Conditions conditions_of(const Facts& facts, bool refused, Replicas sc
         .dead_band = backtest::dead_band(demand.load, demand.swing) / tick.ranks,
         .quick_replicas = tick.warm_engines / tick.ranks,
         .idle = demand.traffic.idle,
+        .periodic = demand.periodic,
+        .replacing = tick.unavailable > Replicas{0},
         .usual_margin = demand.usual_margin,
         .utilization = facts.capacity.utilization,
         .fixed_margin = demand.fixed_margin};
@@ -43,18 +45,27 @@ double missed_share(const Misses& misses, Role role, const PlannerConfig& config
     return std::min(1.0, budgets * allowed_misses(role, config));
 }
 
+// Full engines see only a part of a burst. A minimum for that part would be paid for, and miss the next one.
+double offered_load(const Demand& demand, double rejected) {
+    constexpr double most_rejected = 0.75;  // more is a flood, or the retries of the same requests
+    if (!demand.overloaded || !(rejected > 0.0)) return demand.arrived;
+    return std::max(demand.arrived, demand.served / (1.0 - std::min(rejected, most_rejected)));
+}
+
 }  // namespace
 
-void tune(backtest::Tuner& tuner, const Facts& facts, const std::optional<Misses>& misses, Replicas scheduled,
-          const PlannerConfig& config) {
+void tune(backtest::Tuner& tuner, const Facts& facts, const std::optional<Misses>& misses, double rejected,
+          Replicas scheduled, const PlannerConfig& config) {
     const RoleTick& tick = facts.tick;
     const Demand& demand = facts.demand;
     if (facts.work.elapsed <= 0.0 || !demand.measured || demand.held_back) return;
     backtest::Interval interval{.end = Seconds{tick.now.time_since_epoch()}.count(),
                                 .seconds = facts.work.elapsed,
-                                .load = demand.arrived / tick.ranks,
+                                .load = offered_load(demand, rejected) / tick.ranks,
                                 .forecasts = demand.forecasts,
-                                .ready = unlimited(tick.ready, facts)};
+                                .ready = unlimited(tick.ready, facts),
+                                .served = demand.served / tick.ranks,
+                                .requests = facts.work.requests};
     for (double& load : interval.forecasts.loads) load /= tick.ranks;
     if (misses && tick.rules.has(Rule::calibration))
         interval.missed = missed_share(*misses, tick.role, config);

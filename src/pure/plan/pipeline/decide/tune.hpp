@@ -7,8 +7,8 @@
 namespace dynaplan::plan::pipeline {
 
 // `misses` are those that more replicas would have prevented. They are empty while a budget or the maximum
-// refuses replicas.
-void tune(backtest::Tuner&, const Facts&, const std::optional<Misses>& misses, Replicas scheduled,
-          const PlannerConfig&);
+// refuses replicas. `rejected` is the share of the requests that never reached the engines.
+void tune(backtest::Tuner&, const Facts&, const std::optional<Misses>& misses, double rejected,
+          Replicas scheduled, const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,41 @@
+#include "backtest/incidents.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dynaplan::backtest {
+
+double Incidents::ordinary(double mean_load) const {
+    constexpr double counted_s = 20.0;  // of the mean load; at 99%, the budget of half an hour
+    constexpr double others_factor = 2.0;
+    return counted_s * mean_load + others_factor * others_;
+}
+
+double Incidents::counted_share(double mean_load, double caution) const {
+    constexpr double second_share = 0.25;  // enough for a reserve if the two came within hours of the start
+    const double all = aside_ + running_;
+    const double counted =
+        ordinary(mean_load) + second_share * (second_ + std::min(aside_, running_)) + caution * all;
+    return all > counted ? counted / all : 1.0;
+}
+
+void Incidents::add(double missed, const Round& round, double mean_load, double startup_s,
+                    Candidates& candidates) {
+    constexpr double noticed_share = 0.01;  // of a round's work; less is the rounding of the sums
+    calm_s_ = missed > noticed_share * round.load * round.seconds ? 0.0 : calm_s_ + round.seconds;
+    for (double* sum : {&aside_, &others_, &running_, &second_}) *sum *= round.kept;
+    (round.sets_aside ? running_ : others_) += missed;
+    if (round.sets_aside) {
+        if (calm_s_ <= startup_s / 2.0) return;  // the incident may go on
+        const bool stands_out = running_ > ordinary(mean_load);
+        if (stands_out) second_ = std::min(aside_, running_);
+        (stands_out ? aside_ : others_) += std::exchange(running_, 0.0);
+        candidates.end_incident(stands_out);
+    }
+    if (!(aside_ > 0.0) || aside_ > ordinary(mean_load)) return;
+    others_ += std::exchange(aside_, 0.0);
+    second_ = 0.0;
+    candidates.count_what_is_aside();
+}
+
+}  // namespace dynaplan::backtest
