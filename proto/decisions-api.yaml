@@ -352,6 +352,46 @@ paths:
         "200": {$ref: '#/components/responses/Pauses'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/Refusal'}
+  /v1/forget:
+    post:
+      summary: Leave a period out of what a model learns, or reset its tuning
+      description: |
+        Give `last`, `next`, or `from` with an optional `to`. Without a period, the model forgets its whole tuning. See docs/concepts/scaling.md.
+        A period is at most 7 days long, and begins at most 7 days ago. With several deployments, call it below `/deployments/NAME`.
+      security: [{}, {token: []}]
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                last: {type: string, description: "A duration that ends now."}
+                next: {type: string, description: "A duration that begins now."}
+                from: {type: string, description: "A date and time, Unix seconds, or a duration before now."}
+                to: {type: string, description: "The same. The default is now."}
+            example: {next: 2h}
+      responses:
+        "200":
+          description: What the model does now.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [deployments]
+                properties:
+                  deployments:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, message, warnings]
+                      properties:
+                        name: {type: string}
+                        message: {type: string}
+                        warnings: {type: array, items: {type: string}}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "422": {$ref: '#/components/responses/Refusal'}
+        default: {$ref: '#/components/responses/Refusal'}
   /v1/schedules:
     get:
       summary: List the configured schedules and the one-off events
@@ -793,6 +833,7 @@ components:
               activity: {type: string}
               targets: {$ref: '#/components/schemas/Targets'}
               warnings: {type: array, items: {type: string}}
+              notes: {type: array, items: {type: string}, description: "What the tuning keeps for bursts, or leaves out."}
               gpu_history: {type: array, description: "The last changes as [Unix time, GPUs].", items: {type: array, items: {type: number}}}
               gpu_history_cut: {type: boolean, description: Earlier changes may have been dropped.}
     UsageRow:
@@ -1251,6 +1292,9 @@ components:
             replicas: {type: number, description: The mean.}
             reaches_setting: {type: boolean}
             replicas_to_reach: {type: number, description: "If it does not, the mean of the cheapest candidate that does."}
+            since_burst_s: {type: number, description: "Set while bursts call for the minimum or a wide margin."}
+            reserve_lasts_s: {type: number, description: "Unless another burst comes, that reserve ends within this time."}
+            left_out_for_s: {type: number, description: "The rest of a period that is left out of the tuning."}
         obstacles:
           type: array
           description: What the inventories of the role or its pools report.

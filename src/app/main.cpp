@@ -62,6 +62,7 @@ int main(int argc, char** argv) {
     add_config_command(app, exit_code, preflight);
     add_status_command(app, exit_code);
     add_pause_commands(app, exit_code);
+    add_forget_command(app, exit_code);
     add_usage_command(app, exit_code);
     add_control_command(app, exit_code);
     add_decisions_command(app, exit_code);

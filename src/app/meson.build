@@ -41,7 +41,7 @@ app_serve_src = files(
   'serve/config_preflight.cpp', 'serve/deployment_routes.cpp', 'serve/live_http.cpp', 'serve/serve.cpp', 'serve/serve_budget.cpp',
   'serve/serve_folders.cpp', 'serve/serve_journal.cpp', 'serve/served_deployment.cpp',
   'serve/label_watch.cpp', 'serve/model_check.cpp', 'serve/model_reader.cpp', 'serve/model_reconciler.cpp', 'serve/model_steps.cpp',
-  'serve/models_json.cpp', 'serve/worker_lanes.cpp', 'serve/config_copy.cpp', 'serve/operator_routes.cpp',
+  'serve/models_json.cpp', 'serve/worker_lanes.cpp', 'serve/config_copy.cpp', 'serve/operator_routes.cpp', 'serve/forget_route.cpp',
   'serve/served_deployment_pause.cpp', 'serve/status_json.cpp', 'input/model_estimates.cpp',
 )
 app_serve_units = custom_target(command: unify, output: units.format('app_serve').split(),
@@ -56,7 +56,7 @@ app_cli_src = files(
   'cli/decisions/command_decisions_shell.cpp', 'cli/decisions/command_decisions_text.cpp',
   'cli/forecast/command_forecast.cpp', 'cli/trace_flags.cpp',
   'cli/live/command_publish.cpp', 'cli/live/command_record.cpp', 'cli/live/command_serve.cpp', 'cli/live/publish_outlet.cpp',
-  'cli/operate/command_pause.cpp', 'cli/operate/command_status.cpp', 'cli/operate/command_usage.cpp',
+  'cli/operate/command_pause.cpp', 'cli/operate/command_status.cpp', 'cli/operate/command_usage.cpp', 'cli/operate/command_forget.cpp',
   'cli/operate/planner_client.cpp', 'cli/operate/text_table.cpp', 'cli/operate/command_decisions_list.cpp',
   'cli/profile/command_profile.cpp', 'cli/profile/profile_answers.cpp',
   'cli/replay/command_replay.cpp', 'cli/replay/command_replay_core.cpp', 'cli/replay/command_replay_journal.cpp',

@@ -19,6 +19,7 @@ TESTED_BY = {
     QUICKSTART: "tests/docs/quickstart_test.py",
     "docs/benchmarks/dynamo-planner.md": "tests/integration/dynamo/comparison_test.py",
     "README.md#see-what-it-would-save": "tests/program/estimate_program_test.py",
+    "docs/concepts/scaling.md#load-tests-and-outages": "tests/program/forget_program_test.py",
     "docs/guides/estimate.md": "tests/program/estimate_program_test.py",
     "docs/guides/history.md": "tests/program/history_program_test.py",
     "README.md#scale-three-models": "tests/integration/kubernetes/readme_test.py",

@@ -4,6 +4,7 @@
 #include "fuzz/targets.hpp"
 #include "usage/baseline_record.hpp"
 #include "usage/decision_history.hpp"
+#include "usage/forgotten_period.hpp"
 #include "usage/ledger_record.hpp"
 #include "usage/summary.hpp"
 #include "usage/time_range.hpp"
@@ -88,6 +89,15 @@ std::string try_time_range(std::string_view text) {
             return "an impossible range";
     }
     return "";
+}
+
+std::string try_forgotten_period(std::string_view body) {
+    constexpr double now = 1.8e9;
+    const auto period = usage::forgotten_period(body, now).value_or(std::nullopt);
+    const bool possible =
+        !period || (period->from >= now - longest_forgotten_s && period->from < period->to &&
+                    period->to - period->from <= longest_forgotten_s);
+    return possible ? "" : "an impossible period";
 }
 
 std::string try_ledger(std::string_view bytes) {

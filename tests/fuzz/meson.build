@@ -30,6 +30,7 @@ fuzz_targets = {
   'time_range': [],  # likewise
   'baselines': [],  # likewise
   'stated_baseline': [],  # likewise
+  'forgotten_period': [],  # likewise
   'pause': files('pause_target.cpp'),
   'pause_stamp': files('pause_stamp_target.cpp'),
   'exec_credential': files('exec_credential_target.cpp'),

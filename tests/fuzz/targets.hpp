@@ -73,6 +73,8 @@ std::string try_baselines(std::string_view bytes);
 std::string try_stated_baseline(std::string_view text);
 // The value of --last, --from or --to.
 std::string try_time_range(std::string_view text);
+// The body of a request to forget.
+std::string try_forgotten_period(std::string_view body);
 // The text of a pause: what was read survives writing.
 std::string try_pause(std::string_view text);
 // An order about a pause, as a stamp, a record or an object: it survives writing, and is judged only once.
@@ -90,7 +92,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 36> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 37> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -117,6 +119,7 @@ inline constexpr std::array<Target, 36> targets{{{"fpm", try_fpm},
                                                  {"decision_history", try_decision_history},
                                                  {"baselines", try_baselines},
                                                  {"stated_baseline", try_stated_baseline},
+                                                 {"forgotten_period", try_forgotten_period},
                                                  {"time_range", try_time_range},
                                                  {"pause", try_pause},
                                                  {"pause_stamp", try_pause_stamp},

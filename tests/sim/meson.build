@@ -41,7 +41,8 @@ foreach first : ['0', '5000']
 endforeach
 unattended_units = custom_target(command: unify, output: units.format('unattended').split(),
   input: files('unattended/advice_test.cpp', 'unattended/beliefs_test.cpp',
-    'unattended/budget_test.cpp', 'unattended/incident_test.cpp', 'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
+    'unattended/budget_test.cpp', 'unattended/forget_test.cpp', 'unattended/incident_test.cpp',
+    'unattended/model_test.cpp', 'unattended/recurring_model_test.cpp',
     'unattended/recurring_test.cpp', 'unattended/shared_test.cpp', 'unattended/unattended_test.cpp'))
 unattended_test = executable('unattended_test', unattended_units, override_options: numeric_options, dependencies: [unattended_dep, backtest_dep, test_dep])
 unattended_others = '-tce=pools*,recurring*,incident*,shared*,beliefs*,backtest*'

@@ -17,6 +17,7 @@ void add_decisions_command(CLI::App&, int& exit_code);
 void add_decisions_list_command(CLI::App& decisions, int& exit_code);
 void add_estimate_command(CLI::App&, int& exit_code);
 void add_forecast_command(CLI::App&, int& exit_code);
+void add_forget_command(CLI::App&, int& exit_code);
 void add_pause_commands(CLI::App&, int& exit_code);
 void add_profile_command(CLI::App&, int& exit_code);
 void add_publish_command(CLI::App&, int& exit_code);

@@ -10,6 +10,7 @@
 #include <boost/asio/post.hpp>
 #include <nlohmann/json.hpp>
 
+#include "app/serve/forget_route.hpp"
 #include "app/serve/status_json.hpp"
 #include "app/usage/history_json.hpp"
 #include "app/usage/stored_usage.hpp"
@@ -267,6 +268,9 @@ void add_operator_routes(const AddRoute& add, const OperatorScope& scope) {
     };
     add("PUT", "/v1/pause", pause);
     add("DELETE", "/v1/pause", pause);
+    add("POST", "/v1/forget", [scope](const auto& request, const auto&, net::Reply reply) {
+        reply.answer(answer_forget(scope.deployments(), request.body));
+    });
 }
 
 }  // namespace dynaplan::app

@@ -5,6 +5,7 @@
 //     GET    /v1/history  the past of one of them
 //     PUT    /v1/pause    {"replicas": 4, "duration_s": 7200}
 //     DELETE /v1/pause
+//     POST   /v1/forget   {"last": "2h"}, for one of them
 //
 // The loop's thread.
 #pragma once

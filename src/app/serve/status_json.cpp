@@ -8,6 +8,7 @@
 #include "wire/base/date_time.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/step/attainment.hpp"
+#include "wire/step/margin_text.hpp"
 #include "wire/step/reason_text.hpp"
 #include "wire/step/trial_text.hpp"
 
@@ -100,6 +101,29 @@ void write_target_warnings(wire::JsonWriter& w, const runtime::Service& service)
     }
 }
 
+// What the tuning does that the load does not explain.
+void write_tuning_notes(wire::JsonWriter& w, const runtime::Service& service) {
+    const TimePoint now = service.now();
+    const auto period = service.planner().policy().load_memory(now, now).left_out;
+    if (period && period->second > now) {
+        const auto text = [&](TimePoint at) {
+            return wire::utc_text(
+                std::llround(Seconds{Millis{static_cast<double>(service.wall_ms())} + (at - now)}.count()));
+        };
+        w.value("The load from " + text(period->first) + " to " + text(period->second) +
+                " is left out of the tuning.");
+    }
+    const auto& report = service.diagnostics();
+    if (!report) return;
+    const Mode mode = service.planner().config().mode;
+    for (const Role role : roles_in(mode)) {
+        const std::optional<RoleWhy>& why = report->why.role[role];
+        if (!why || !why->stages) continue;
+        if (const std::string text = wire::reserve_sentences(*why->stages); !text.empty())
+            w.value(mode == Mode::disagg ? std::string{to_string(role)} + ':' + text : text.substr(1));
+    }
+}
+
 }  // namespace
 
 void write_pause(wire::JsonWriter& w, ServedDeployment& deployment) {
@@ -126,6 +150,8 @@ void write_status(wire::JsonWriter& w, ServedDeployment& deployment, bool with_h
     w.member("activity", activity_of(deployment)).key("warnings").begin_array();
     for (const std::string& warning : runtime::warnings_of(service, deployment.around())) w.value(warning);
     write_target_warnings(w, service);
+    w.end_array().key("notes").begin_array();
+    if (!deployment.paused()) write_tuning_notes(w, service);
     w.end_array();
     runtime::write_target_survey(w, service);
     if (!with_history) return;

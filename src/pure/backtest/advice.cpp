@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "backtest/shadow_forecasts.hpp"
 #include "backtest/tuner.hpp"
 #include "forecast/load/drift.hpp"
-#include "forecast/load/load_series.hpp"
 
 namespace dynaplan::backtest {
 
@@ -19,27 +19,20 @@ public:
                       .usual_margin =
                           forecast::usual_gain(allowed_misses) * forecast::usual_drift(course.startup_s)},
           load_factor_{course.load_factor},
-          recent_{std::ranges::max(course.moments, {}, &Moment::seconds).seconds} {}
+          forecasts_{std::ranges::max(course.moments, {}, &Moment::seconds).seconds} {}
 
     double replicas(const Situation& s) {
         const Moment& moment = s.moment;
         const double level = load_factor_ * moment.seen;
-        if (moment.gap_s > 0.0) patterns_.add(last_load_, last_load_, moment.gap_s);
+        if (moment.gap_s > 0.0) forecasts_.skip(last_load_, moment.gap_s);
         if (moment.fresh) {
-            recent_.clear();
+            forecasts_.interrupt();
             last_load_ = level;
         }
-        recent_.add(level);
-        patterns_.add(level, level, moment.seconds);
-        const double horizon_s = conditions_.startup_s;
-        const double trend = std::clamp(recent_.ahead(horizon_s), level, forecast::plausible(level));
-        const forecast::Forecasts forecasts = patterns_.forecasts(level, trend, horizon_s);
-
+        const forecast::Forecasts forecasts = forecasts_.add(level, moment.seconds, conditions_);
         conditions_.minimum = moment.minimum;
         conditions_.maximum = moment.maximum;
         conditions_.headroom = moment.headroom;
-        conditions_.periodic = patterns_.recurring(0.0).has_value();
-        conditions_.dead_band = dead_band(level, recent_.swing(1.0));
         // The load of this moment is not known yet, so the candidates are judged by that of the last one.
         tuner_.add({.end = s.now + moment.seconds,
                     .seconds = moment.seconds,
@@ -50,7 +43,8 @@ public:
                    conditions_);
         last_load_ = load_factor_ * moment.load;
 
-        const Tuning tuning = tuner_.tuning().value_or(usual_tuning(conditions_.usual_margin, horizon_s));
+        const Tuning tuning =
+            tuner_.tuning().value_or(usual_tuning(conditions_.usual_margin, conditions_.startup_s));
         const double load = forecasts[tuning.forecast] * (1.0 + tuning.margin);
         const auto replicas_for = [&](double planned) {
             return std::max(static_cast<double>(tuning.minimum.count()),
@@ -66,8 +60,7 @@ public:
 private:
     Conditions conditions_;
     double load_factor_;
-    forecast::LoadSeries recent_;
-    forecast::Patterns patterns_;
+    ShadowForecasts forecasts_;
     Tuner tuner_;
     SlidingExtreme<std::greater<>> enough_;
     double last_load_ = 0.0;

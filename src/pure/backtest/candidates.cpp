@@ -19,6 +19,8 @@ double next_minimum(double minimum) {
     return std::max(minimum + 1.0, std::floor(minimum * spacing));
 }
 
+// Loads that are only a little higher than the expected ones still show how high those can get.
+constexpr double ceiling_room = 1.3;
 constexpr std::size_t most_minimums = 32;  // reach about 450 replicas
 
 }  // namespace
@@ -50,18 +52,36 @@ double Candidates::floor_of(std::size_t minimum, const Conditions& c) const {
     return std::max(c.minimum, std::min(own, c.maximum));
 }
 
-bool Candidates::is_called_for(std::size_t minimum, double now) const {
+double Candidates::called_for_s(std::size_t minimum, double now) const {
     constexpr double least_patience_s = 3600.0;
     constexpr double patience_factor = 2.0;
     const Fleets& own = fleets_[minimum];
-    if (minimum == 0 || !own.first_needed) return minimum == 0;
-    return now - own.last_needed <=
-           std::max(least_patience_s, patience_factor * (own.last_needed - *own.first_needed));
+    if (!own.first_needed) return -1.0;
+    return std::max(least_patience_s, patience_factor * (own.last_needed - *own.first_needed)) -
+           (now - own.last_needed);
+}
+
+bool Candidates::is_called_for(std::size_t minimum, double now) const {
+    return minimum == 0 || called_for_s(minimum, now) >= 0.0;
+}
+
+// It also ends when a ceiling comes to lie below it. That takes loads which are not exceeded now.
+Candidates::Reserve Candidates::reserve_of(std::size_t minimum, double now) const {
+    Reserve reserve{now - fleets_[minimum].last_needed, called_for_s(minimum, now)};
+    for (std::size_t lowest = 1; lowest < minimum; ++lowest) {
+        double until_over_s = 0.0;
+        for (std::size_t i = lowest; i < minimum && fleets_[i].excess; ++i) {
+            if (fleets_[i].excess->pause_s < std::max(forecast::level_window_s, reserve.since_needed_s / 2.0))
+                break;
+            until_over_s = std::max(until_over_s, fleets_[i].excess->expected_for_s());
+            if (minimum_of(i) >= ceiling_room * minimum_of(lowest))
+                reserve.lasts_s = std::min(reserve.lasts_s, until_over_s);
+        }
+    }
+    return reserve;
 }
 
 Evidence Candidates::evidence(const Totals& all) const {
-    // Loads that are only a little higher than the expected ones still show how high those can get.
-    constexpr double room = 1.3;
     Evidence evidence{.totals = all};
     std::optional<double> expected;
     for (std::size_t minimum = 1; minimum < fleets_.size() && fleets_[minimum].excess; ++minimum) {
@@ -71,7 +91,7 @@ Evidence Candidates::evidence(const Totals& all) const {
         } else if (!expected) {
             expected = minimum_of(minimum);
         }
-        if (!expected || minimum_of(minimum) < room * *expected) continue;
+        if (!expected || minimum_of(minimum) < ceiling_room * *expected) continue;
         evidence.ceiling = minimum;
         evidence.totals.add(excess.totals, -1.0);
         break;

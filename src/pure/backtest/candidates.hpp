@@ -95,6 +95,11 @@ public:
         double starts = 0.0;  // without the candidate's minimum
     };
 
+    struct Reserve {
+        double since_needed_s = 0.0;
+        double lasts_s = 0.0;  // at most, if the load stays as it is
+    };
+
     // Keeps minimums up to this load. A new one counts as if it had been in force for `past_s`.
     void fit_minimums(double highest, double past_s);
     void run(const Round&, const Conditions&);
@@ -114,6 +119,8 @@ public:
     // The incidents that call for this minimum may still go on. Those that have come for an hour are expected
     // for two more, and those that have come for days, for days.
     [[nodiscard]] bool is_called_for(std::size_t minimum, double now) const;
+    // Of a minimum that is called for.
+    [[nodiscard]] Reserve reserve_of(std::size_t minimum, double now) const;
     // Leaves the loads that are over out of `all` rounds.
     [[nodiscard]] Evidence evidence(const Totals& all) const;
     // The fleet whose minimum is the ceiling differs from the others only at the loads below it. So its sums
@@ -196,6 +203,7 @@ private:
     }
     [[nodiscard]] Counts follow_forecasts(const Round&, const Conditions&);
     [[nodiscard]] double floor_of(std::size_t minimum, const Conditions&) const;
+    [[nodiscard]] double called_for_s(std::size_t minimum, double now) const;
     [[nodiscard]] bool is_sound() const;
 
     std::array<Track, track_count> tracks_;

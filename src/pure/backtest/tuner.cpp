@@ -37,6 +37,10 @@ void for_each_rule(const Visit& visit) {
     }
 }
 
+bool has_wide_margin(const Candidate& c, const Conditions& conditions) {
+    return c.margin > ample.margin && candidate_margins.at(c.margin - 1) > conditions.usual_margin;
+}
+
 double mean_load(const Totals& totals) {
     return std::max(totals.seconds > 0.0 ? totals.work / totals.seconds : 0.0, forecast::negligible_load);
 }
@@ -51,6 +55,12 @@ Tuning usual_tuning(double usual_margin, double startup_s) {
 
 void Tuner::add(const Interval& interval, const Conditions& conditions) {
     if (!(interval.seconds > 0.0)) return;
+    if (must_relearn_) relearn(conditions);
+    record_.add(interval.end, interval.seconds, interval.load);
+    if (run_when_due(interval, conditions)) choose_tuning(conditions);
+}
+
+bool Tuner::run_when_due(const Interval& interval, const Conditions& conditions) {
     const double gap_s = std::max(0.0, interval.end - interval.seconds - last_end_.value_or(interval.end));
     if (gap_s > longest_gap_s || !last_end_) open_ = {.fresh = true, .aged_s = open_.aged_s};
     last_end_ = interval.end;
@@ -63,12 +73,16 @@ void Tuner::add(const Interval& interval, const Conditions& conditions) {
     for (std::size_t i = 0; i < forecast_kinds; ++i)
         open_.highest.loads.at(i) = std::max(open_.highest.loads.at(i), interval.forecasts.loads.at(i));
     follow_cost(interval);
-    if (open_.seconds < round_s) return;
-    const Open ended = std::exchange(open_, {});
-    run(ended, conditions);
+    if (open_.seconds < round_s) return false;
+    run(std::exchange(open_, {}), conditions);
+    return true;
+}
+
+void Tuner::choose_tuning(const Conditions& conditions) {
     const Evidence evidence = candidates_.evidence(all_);
     choose(evidence, conditions);
     tuning_ = describe(evidence, conditions);
+    describe_reserve(*tuning_, conditions);
 }
 
 // The forecasts have followed the load already. The minimums and the sums are still of the earlier cost.
@@ -77,6 +91,7 @@ void Tuner::follow_cost(const Interval& interval) {
         cost_.add(interval.requests, interval.served * interval.seconds, interval.seconds, mean_load(all_));
     if (factor == 1.0) return;
     candidates_.shift_minimums(factor);
+    record_.scale_before(UsualCost::sample_s * UsualCost::lasting_samples, factor);
     chosen_.minimum = 0;
     highest_ *= factor;
     rescaled_ *= factor;
@@ -203,9 +218,7 @@ void Tuner::choose(Evidence evidence, const Conditions& conditions) {
     // A wide margin is for incidents too, so it ends with the last minimum.
     const bool incidents_go_on = std::ranges::count(minimum_costs, never) + 1 < std::ssize(minimum_costs);
     for_each_rule([&](Candidate c) {
-        if (!incidents_go_on && c.margin > ample.margin &&
-            candidate_margins.at(c.margin - 1) > conditions.usual_margin)
-            return;
+        if (!incidents_go_on && has_wide_margin(c, conditions)) return;
         const Candidates::Sums bare = candidates_.sums_of(c, proven);
         const auto missed_with = [&](ForecastKind kind) {
             return candidates_
@@ -261,10 +274,25 @@ Tuning Tuner::describe(const Evidence& evidence, const Conditions& conditions) c
     return tuning;
 }
 
+// A wide margin ends with the last minimum.
+void Tuner::describe_reserve(Tuning& tuning, const Conditions& conditions) const {
+    const bool by_margin =
+        chosen_.minimum == 0 && has_wide_margin(chosen_, conditions) && !conditions.fixed_margin;
+    const auto in_minutes = [](double seconds) { return Seconds{60.0 * std::ceil(seconds / 60.0)}; };
+    for (std::size_t minimum = 1; minimum < candidates_.minimums(); ++minimum) {
+        if (!(by_margin || minimum == chosen_.minimum) || !candidates_.is_called_for(minimum, now_)) continue;
+        const Candidates::Reserve reserve = candidates_.reserve_of(minimum, now_);
+        if (in_minutes(reserve.lasts_s) <= tuning.reserve_lasts) continue;
+        tuning.since_burst = in_minutes(reserve.since_needed_s);
+        tuning.reserve_lasts = in_minutes(reserve.lasts_s);
+    }
+}
+
 void Tuner::scale(double factor) {
     if (factor == 1.0) return;
     candidates_.scale(factor);
     cost_.scale(factor);
+    record_.scale(factor);
     open_.work *= factor;
     for (double& load : open_.highest.loads) load *= factor;
     highest_ *= factor;

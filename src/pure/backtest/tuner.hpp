@@ -6,6 +6,7 @@
 
 #include "backtest/candidates.hpp"
 #include "backtest/incidents.hpp"
+#include "backtest/load_record.hpp"
 #include "backtest/usual_cost.hpp"
 
 namespace dynaplan::backtest {
@@ -30,6 +31,9 @@ public:
     void add(const Interval&, const Conditions&);
     // The unit of load has changed.
     void scale(double factor);
+    // With the next interval, it learns again from its record without this period.
+    void leave_out(double from, double until);
+    [[nodiscard]] const LoadRecord& record() const { return record_; }
 
     // Empty until the first round.
     [[nodiscard]] const std::optional<Tuning>& tuning() const { return tuning_; }
@@ -38,7 +42,7 @@ public:
     void archive(Archive& a) {
         a(candidates_, open_, last_end_, now_, fresh_at_, rescaled_, all_.seconds, all_.work,
           all_.real_missed, incidents_, highest_, real_, load_factor_, chosen_, tuning_);
-        a.added(cost_);
+        a.added(cost_, record_, must_relearn_);
         if constexpr (Archive::reading) {
             if (!is_sound()) *this = {};
         }
@@ -61,6 +65,11 @@ private:
         }
     };
 
+    // Returns whether the interval has completed a round.
+    bool run_when_due(const Interval&, const Conditions&);
+    void relearn(const Conditions&);
+    void choose_tuning(const Conditions&);
+    void describe_reserve(Tuning&, const Conditions&) const;
     void run(const Open&, const Conditions&);
     void calibrate(const Open&, const Round&, const Conditions&);
     void follow_cost(const Interval&);
@@ -79,6 +88,8 @@ private:
     Totals all_;
     Incidents incidents_;
     UsualCost cost_;
+    LoadRecord record_;
+    bool must_relearn_ = false;
     double highest_ = 0.0;      // of the level; it fades
     ShadowQueue real_;          // of the replicas that really were ready
     double load_factor_ = 1.0;  // makes that shadow miss as often as the real fleet does

@@ -10,10 +10,8 @@ namespace dynaplan::backtest {
 
 namespace {
 
-constexpr double cost_sample_s = 1200.0;
 constexpr std::size_t kept_samples = 72;
-constexpr std::size_t lasting_samples = 4;  // a burst of other requests is shorter
-constexpr double clear_change = 0.12;       // of the logarithm; the estimate of a cost wanders by less
+constexpr double clear_change = 0.12;  // of the logarithm; the estimate of a cost wanders by less
 
 // Without the lowest and the highest quarter.
 double middle_mean(std::span<const double> values) {
@@ -42,8 +40,8 @@ double UsualCost::add(double requests, double work, double seconds, double mean_
     open_s_ += seconds;
     open_requests_ += requests;
     open_work_ += work;
-    if (open_s_ < cost_sample_s || open_requests_ < least_requests ||
-        !(open_work_ > least_load_share * mean_load * cost_sample_s))
+    if (open_s_ < sample_s || open_requests_ < least_requests ||
+        !(open_work_ > least_load_share * mean_load * sample_s))
         return 1.0;
     const double cost = std::exchange(open_work_, 0.0) / std::exchange(open_requests_, 0.0);
     open_s_ = 0.0;

@@ -9,6 +9,9 @@ namespace dynaplan::backtest {
 
 class UsualCost {
 public:
+    static constexpr double sample_s = 1200.0;
+    static constexpr std::size_t lasting_samples = 4;  // a burst of other requests is shorter
+
     // Takes the requests that were served in this time, and their work in replica-seconds. Returns the factor
     // by which the usual cost has changed.
     [[nodiscard]] double add(double requests, double work, double seconds, double mean_load);

@@ -169,10 +169,19 @@ struct ReplicaLimits {
     }
 };
 
-using EventBody = std::variant<EngineJoined, EngineLeft, FpmArrived, InventoryRead, TrafficObserved, TickDue,
-                               DecisionOutcome, DecisionPublished, DecisionRefused, DecisionRestored,
-                               ConfigChanged, BusChanged, LeaderChanged, SeriesStudied, DiscoveryChanged,
-                               ForecastWarmed, LatencyObserved, UnservedObserved, ScheduleSet, ReplicaLimits>;
+// An operator takes the load of a period out of what the policy learns, before or after it. Without a period,
+// the policy forgets its whole tuning.
+struct LoadForgotten {
+    std::optional<TimePoint> from{};  // both or neither
+    std::optional<TimePoint> until{};
+    bool operator==(const LoadForgotten&) const = default;
+};
+
+using EventBody =
+    std::variant<EngineJoined, EngineLeft, FpmArrived, InventoryRead, TrafficObserved, TickDue,
+                 DecisionOutcome, DecisionPublished, DecisionRefused, DecisionRestored, ConfigChanged,
+                 BusChanged, LeaderChanged, SeriesStudied, DiscoveryChanged, ForecastWarmed, LatencyObserved,
+                 UnservedObserved, ScheduleSet, ReplicaLimits, LoadForgotten>;
 struct Event {
     TimePoint at{};
     EventBody body;

@@ -15,6 +15,9 @@ enum class ForecastKind : std::uint8_t { level, period, trend, yesterday, last_w
 inline constexpr std::size_t forecast_kinds = static_cast<std::size_t>(ForecastKind::last_week) + 1;
 std::string_view to_string(ForecastKind);
 
+// How far back an operator can take a period out of a tuning, and how long that period can be.
+inline constexpr double longest_forgotten_s = 7.0 * 86'400.0;
+
 struct Tuning {
     ForecastKind forecast = ForecastKind::trend;
     double margin = 0.0;  // as a share of the forecast
@@ -28,10 +31,16 @@ struct Tuning {
     bool reaches_setting = true;
     std::optional<double> replicas_to_reach{};  // otherwise, the mean of the cheapest candidate that does
 
+    // Set while bursts call for the minimum or for a wide margin.
+    std::optional<Seconds> since_burst{};
+    std::optional<Seconds> reserve_lasts{};  // at most, unless another burst comes
+    std::optional<Seconds> left_out_for{};   // the rest of a period from which the tuning learns nothing
+
     template <class Archive>
     void archive(Archive& a) {
         a(forecast, margin, window, minimum, tested, attainment, replicas, reaches_setting,
           replicas_to_reach);
+        a.added(since_burst, reserve_lasts);
     }
 };
 

@@ -11,7 +11,8 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/budget.cpp', 'classic/replica_need.cpp', 'classic/signal.cpp', 'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
-plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_last_load.cpp',
+plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_forgetting.cpp',
+  'pipeline/pipeline_last_load.cpp',
   'pipeline/pipeline_allocation.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_safety.cpp', 'pipeline/pipeline_state.cpp')
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp',

@@ -171,6 +171,7 @@ private:
     void take(const UnservedObserved&);
     void take(const ScheduleSet&);
     void take(const ReplicaLimits&);
+    void take(const LoadForgotten&);
 
     void note_breach(Role, const EngineObservation&);
     void forget(Role, EngineIndex);

@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "core/archive.hpp"
 #include "core/config.hpp"
+#include "core/event.hpp"
 #include "core/pass_totals.hpp"
 #include "core/result.hpp"
 #include "core/tick.hpp"
@@ -36,6 +38,12 @@ struct EngineSummary {
     bool trusted = true;
 };
 
+// What a policy has from which to learn its tuning again.
+struct LoadMemory {
+    Seconds recorded{0.0};
+    std::optional<std::pair<TimePoint, TimePoint>> left_out{};  // a period that an operator has named
+};
+
 // The checkpoint sections that a policy writes.
 enum class PolicySection : std::uint8_t { models, forecasts, policy };
 
@@ -60,6 +68,11 @@ public:
 
     // Replaces the predictors with empty ones of the configured kind.
     virtual void reset_forecasts() = 0;
+
+    // A policy without a tuning has nothing to forget.
+    virtual void forget_load(const LoadForgotten&, TimePoint) {}
+    // `recorded` does not count the period between these times.
+    [[nodiscard]] virtual LoadMemory load_memory(TimePoint, TimePoint) const { return {}; }
 
     // Takes a new FPM. Returns false if the pass was set aside as a warm-up outlier.
     virtual bool take_report(Role, const EngineObservation&, TimePoint now) = 0;

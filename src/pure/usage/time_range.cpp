@@ -12,8 +12,6 @@
 
 namespace dynaplan::usage {
 
-namespace {
-
 Result<double> requested_time(const std::string& name, std::string_view text, double now) {
     // A number outside of these years is no time in seconds.
     constexpr double year_2001 = 1e9;
@@ -27,8 +25,6 @@ Result<double> requested_time(const std::string& name, std::string_view text, do
                    " is not a time; use 2026-03-08T22:00 (UTC), 2026-03-08T22:00+01:00, 2026-03-08, or 12h "
                    "for 12 hours ago");
 }
-
-}  // namespace
 
 Result<TimeRange> range_of(const RangeRequest& request, double now) {
     constexpr double longest_s = static_cast<double>(kept_days) * 24.0 * hour_s;

@@ -23,6 +23,8 @@ struct RangeRequest {
     [[nodiscard]] bool has_times() const { return from || to; }
 };
 
+// One of those times. An error begins with `name`.
+[[nodiscard]] Result<double> requested_time(const std::string& name, std::string_view text, double now);
 // The range ends at `now` at the latest. An error begins with the name of the member that is wrong.
 [[nodiscard]] Result<TimeRange> range_of(const RangeRequest&, double now);
 

@@ -124,6 +124,8 @@ std::string status_text(const nlohmann::ordered_json& status) {
                               (!config_error.empty() && warning.starts_with("The configuration"));
             if (!told) warn(rows.back().front() + ": " + warning);
         }
+        for (const std::string& note : row.value("notes", std::vector<std::string>{}))
+            notes += terminal_text(rows.back().front() + ": " + note) + '\n';
     }
     for (const std::string& warning : status.value("discovery_warnings", std::vector<std::string>{}))
         warn(warning);

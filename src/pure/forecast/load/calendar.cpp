@@ -5,6 +5,8 @@
 #include <cmath>
 #include <span>
 
+#include "forecast/load/bridge.hpp"
+
 namespace dynaplan::forecast {
 
 void Calendar::add(double level, double seconds) {
@@ -21,6 +23,11 @@ void Calendar::add(double level, double seconds) {
 
 void Calendar::scale(double factor) {
     for (float& load : peaks_) load *= static_cast<float>(factor);
+}
+
+void Calendar::leave_out(double from_ago_s, double until_ago_s) {
+    const double rest_s = bucket_s - open_s_;
+    bridge(peaks_, (from_ago_s + rest_s) / bucket_s, (until_ago_s + rest_s) / bucket_s);
 }
 
 std::optional<double> Calendar::peak(std::size_t days_ago, double seconds) const {

@@ -14,6 +14,8 @@ public:
     // Takes the level of the load for this time. A gap must be added too, or the days would lose their phase.
     void add(double level, double seconds);
     void scale(double factor);
+    // Replaces the load of the period between so many seconds ago by that around it.
+    void leave_out(double from_ago_s, double until_ago_s);
 
     // The highest load of the `seconds` that followed this time, so many days ago. Empty if that is not
     // known.

@@ -16,6 +16,13 @@ void Patterns::scale(double factor) {
     calendar.scale(factor);
 }
 
+void Patterns::leave_out(double from_ago_s, double until_ago_s) {
+    cycles.leave_out(from_ago_s, until_ago_s);
+    days.leave_out(from_ago_s, until_ago_s);
+    // The calendar has the level, which lags.
+    calendar.leave_out(from_ago_s, until_ago_s - level_window_s);
+}
+
 std::optional<double> Patterns::recurring(double seconds) const {
     return std::max(cycles.peak_ahead(seconds), days.peak_ahead(seconds));
 }

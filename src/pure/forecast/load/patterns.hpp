@@ -24,6 +24,8 @@ struct Patterns {
     // Takes the mean load of this time, and its level.
     void add(double load, double level, double seconds);
     void scale(double factor);
+    // Replaces the load of the period between so many seconds ago by that around it.
+    void leave_out(double from_ago_s, double until_ago_s);
 
     // The highest load that a period expects within `seconds`; empty while the load has none.
     [[nodiscard]] std::optional<double> recurring(double seconds) const;

@@ -4,6 +4,8 @@
 #include <cmath>
 #include <span>
 
+#include "forecast/load/bridge.hpp"
+
 namespace dynaplan::forecast {
 
 namespace {
@@ -37,6 +39,12 @@ void Recurrence::add(double load, double seconds) {
 void Recurrence::scale(double factor) {
     for (double& load : buckets_) load *= factor;
     open_sum_ *= factor;
+}
+
+void Recurrence::leave_out(double from_ago_s, double until_ago_s) {
+    bridge(buckets_, (from_ago_s - open_s_) / bucket_s_, (until_ago_s - open_s_) / bucket_s_);
+    if (until_ago_s < open_s_ && !buckets_.empty()) open_sum_ = buckets_.back() * open_s_;
+    search();
 }
 
 // A period is a lag at which the past explains most of the recent variation, and far better than at half that

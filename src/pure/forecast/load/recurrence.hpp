@@ -15,6 +15,8 @@ public:
 
     void add(double load, double seconds);
     void scale(double factor);
+    // Replaces the load of the period between so many seconds ago by that around it.
+    void leave_out(double from_ago_s, double until_ago_s);
 
     // The highest load expected within `seconds`; empty while the load does not repeat.
     [[nodiscard]] std::optional<double> peak_ahead(double seconds) const;

@@ -78,6 +78,7 @@ void Pipeline::learn(const TickStages& stages, const ScheduledTick& scheduled,
                      const std::optional<MeasuredOutcomes>& measured) {
     update_survey(stages.facts);
     feed_back(stages);
+    end_left_out_period(stages.facts[roles_.front()].tick.now);
     estimate_elsewhere(stages.facts, measured);
     for (const Role role : roles_) {
         const RoleStages own = stages[role];

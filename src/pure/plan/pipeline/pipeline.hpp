@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <type_traits>
+#include <utility>
 
 #include "plan/pipeline/decide/breach_watch.hpp"
 #include "plan/pipeline/decide/capacity.hpp"
@@ -31,6 +32,8 @@ public:
 
     void warm(std::span<const Traffic> windows) override { traffic_.warm(windows); }
     void reset_forecasts() override { traffic_.reset_forecasts(config_); }
+    void forget_load(const LoadForgotten&, TimePoint now) override;
+    [[nodiscard]] LoadMemory load_memory(TimePoint from, TimePoint until) const override;
     void bootstrap(Role role, std::span<const ForwardPass> passes) override {
         state(role).meter.model().bootstrap(passes);
     }
@@ -156,6 +159,10 @@ private:
     void update_survey(const PerRole<Facts>&);
     void follow_pools(const RoleStages&);
 
+    void leave_out_of_patterns(TimePoint from, TimePoint until, TimePoint now);
+    void end_left_out_period(TimePoint now);
+    [[nodiscard]] std::optional<Seconds> left_out_for(TimePoint now) const;
+
     void scale_load(Role, double factor, bool by_batch_limit = false);
     void apply_targets();
 
@@ -181,6 +188,7 @@ private:
     double calm_s_ = 0.0;                     // without a breach
     double unseen_ttft_s_ = 0.0;              // measured TTFT less the estimate from FPMs
     double source_awaited_s_ = 0.0;           // without a count of requests, up to the patience
+    std::optional<std::pair<TimePoint, TimePoint>> left_out_;  // by an operator; it has not ended yet
     struct Surveyed {
         std::optional<TimePoint> at;
         RecentValues ttft_ms;
@@ -200,7 +208,7 @@ void Pipeline::archive(PolicySection section, Archive& a) {
             a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
               acknowledged_after_, ttft_audit_, itl_audit_);
             return a.added(evidence_, gone, empty_at_, calm_s_, unseen_ttft_s_, growth_, stalled_since_,
-                           absence_, source_awaited_s_);
+                           absence_, source_awaited_s_, left_out_);
     }
 }
 

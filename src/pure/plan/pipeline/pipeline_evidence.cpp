@@ -142,8 +142,9 @@ void Pipeline::feed_back(const TickStages& stages) {
         const Misses excess = growth_.above_baseline(misses);
         const bool telling = !state(role).refused;
         state(role).capacity.measure(c.work, state(role).meter.cost().decode_passes, c.demand, c.tick);
-        tune(state(role).tuner, c, telling ? std::optional{shown ? excess : Misses{}} : std::nullopt,
-             rejected, stages.recommended[role].scheduled.value_or(Replicas{0}), config_);
+        if (!left_out_for(c.tick.now))
+            tune(state(role).tuner, c, telling ? std::optional{shown ? excess : Misses{}} : std::nullopt,
+                 rejected, stages.recommended[role].scheduled.value_or(Replicas{0}), config_);
         const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
                           c.tick.stuck == Replicas{0};
         const double missed = telling ? std::min(1.0, excess.ttft + excess.itl) : 0.0;

@@ -146,6 +146,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     tick.counted_replicas = tick.expected.value_or(listed) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.tuning = s.tuner.tuning();
+    if (tick.tuning) tick.tuning->left_out_for = left_out_for(in.now);
     tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
     tick.lead = in.startup_expected;
     tick.restraint = restraint;

@@ -40,6 +40,9 @@ void json_fields(auto& field, Is<Tuning> auto& t) {
     field("replicas", t.replicas);
     field("reaches_setting", t.reaches_setting);
     field("replicas_to_reach", t.replicas_to_reach, FieldRule::if_set);
+    field("since_burst_s", t.since_burst, FieldRule::if_set);
+    field("reserve_lasts_s", t.reserve_lasts, FieldRule::if_set);
+    field("left_out_for_s", t.left_out_for, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<ObstacleResult> auto& o) {

@@ -336,6 +336,15 @@ void json_fields(auto& field, Is<ReplicaLimits> auto& e) {
     field("pools", e.pools, FieldRule::if_set);
 }
 
+void json_fields(auto& field, Is<LoadForgotten> auto& e) {
+    field("from", e.from, FieldRule::if_set);
+    field("until", e.until, FieldRule::if_set);
+    if constexpr (reading<decltype(field)>) {
+        if (e.from || e.until) field.require({"from", "until"});
+        if (e.from && e.until && *e.until <= *e.from) field.fail("until", "must be after from");
+    }
+}
+
 void json_fields(auto& field, Is<ScheduleSet> auto& e) {
     field("clock_offset_s", e.clock_offset, FieldRule::any_sign);
     if constexpr (reading<decltype(field)>) {
@@ -370,6 +379,7 @@ constexpr std::array event_forms{
     EventForm::of<LatencyObserved>("latency"),
     EventForm::of<UnservedObserved>("unserved"),
     EventForm::of<ReplicaLimits>("limits"),
+    EventForm::of<LoadForgotten>("forget"),
 };
 static_assert(event_forms.size() == std::variant_size_v<EventBody>);
 

@@ -46,15 +46,6 @@ double replicas_kept_by_rises(const Stages& s) {
     return std::ceil(*demand.forecast / utilization) - std::ceil(without / utilization);
 }
 
-std::string rounded_time(Seconds time) {
-    constexpr double minute_s = 60.0;
-    constexpr double hour_s = 3600.0;
-    const double seconds = std::clamp(time.count(), 0.0, 1e9);
-    if (seconds < 2.0 * minute_s) return pluralized(std::llround(seconds), "second");
-    return seconds < 2.0 * hour_s ? pluralized(std::llround(seconds / minute_s), "minute")
-                                  : pluralized(std::llround(seconds / hour_s), "hour");
-}
-
 const char* forecast_clause(ForecastKind kind) {
     switch (kind) {
         case ForecastKind::period: return ", adjusted for its recurring pattern";
@@ -98,6 +89,23 @@ std::string tuning_sentences(const Stages& s) {
     return out + " In hindsight, another tuning would have reached slo_attainment with " + other +
            " Dynaplan has not switched to it, because it discounts a short history and rare incidents, and "
            "avoids frequent starts.";
+}
+
+std::string reserve_sentences(const Stages& s) {
+    if (!s.tuning || !s.tuning->since_burst || !s.tuning->reserve_lasts) return "";
+    const Tuning& tuning = *s.tuning;
+    const bool by_minimum = s.demand.basis == DemandBasis::bursts;
+    if (!by_minimum && (tuning.minimum > Replicas{0} || s.demand.margin.value_or(0.0) < 1.0)) return "";
+    return (by_minimum ? " The tuning keeps at least " + pluralized(tuning.minimum.count(), "replica")
+                       : " The tuning keeps a margin of " + percent(tuning.margin)) +
+           " for bursts, the last of which came " + rounded_time(*tuning.since_burst) +
+           " ago. Unless another comes, this ends within about " + rounded_time(*tuning.reserve_lasts) +
+           ". If they were tests, leave them out with dynaplan forget.";
+}
+
+std::string left_out_sentence(const Stages& s) {
+    if (!s.tuning || !s.tuning->left_out_for) return "";
+    return " The load of the next " + rounded_time(*s.tuning->left_out_for) + " is left out of the tuning.";
 }
 
 std::string gain_clause(const Stages& s) {

@@ -13,6 +13,10 @@ namespace dynaplan::wire {
 [[nodiscard]] std::string gain_clause(const Stages&);
 // The tuning and its backtest, with a leading space. Empty without one.
 [[nodiscard]] std::string tuning_sentences(const Stages&);
+// While the tuning holds replicas for bursts: why, and until when. Likewise with a leading space, or empty.
+[[nodiscard]] std::string reserve_sentences(const Stages&);
+// The same while an operator's period is left out of the tuning.
+[[nodiscard]] std::string left_out_sentence(const Stages&);
 // While past rises or bursts keep replicas, a sentence with a leading space on the setting that frees them.
 [[nodiscard]] std::string margin_advice(const Stages&);
 

@@ -76,6 +76,8 @@ inline std::vector<Event> sample_events() {
         DiscoveryChanged{true},
         DiscoveryChanged{false},
         ReplicaLimits{{Replicas{0}, Replicas{4}}, {{"spot", Replicas{2}}}},
+        LoadForgotten{},
+        LoadForgotten{at_seconds(60.0), at_seconds(7200.5)},
         ForecastWarmed{},
         ForecastWarmed{{traffic, quiet}},
         InventoryRead{Role::decode, Replicas{1}, Replicas{4}, false, Gpus{4}, 2800},

@@ -265,6 +265,22 @@ TEST_CASE_FIXTURE(SteadyRole,
                    "Dynaplan has not switched to it, because"));
 }
 
+TEST_CASE_FIXTURE(SteadyRole, "tuning: a reserve for bursts says why it is kept, and until when") {
+    Tuning& tuning = stages.tuning.emplace(Tuning{.margin = 0.35, .minimum = Replicas{8}});
+    tuning.since_burst = Seconds{3.0 * 3600.0};
+    tuning.reserve_lasts = Seconds{14.0 * 3600.0};
+    CHECK_FALSE(text() == Contains("for bursts, the last"));
+    stages.demand.basis = DemandBasis::bursts;
+    CHECK(text() ==
+          Contains("The tuning keeps at least 8 replicas for bursts, the last of which came 3 hours ago. "
+                   "Unless another comes, this ends within about 14 hours."));
+    CHECK(stages_read_from(json()).tuning.value_or(Tuning{}).reserve_lasts == tuning.reserve_lasts);
+    stages.demand.basis = DemandBasis::measured;
+    stages.demand.margin = 2.0;
+    tuning.minimum = Replicas{0};
+    CHECK(text() == Contains("The tuning keeps a margin of 35% for bursts"));
+}
+
 TEST_CASE_FIXTURE(SteadyRole, "a scale-down that is refused names its cause") {
     using enum Reason;
     recommend(5, scale_down_refused_consolidation);

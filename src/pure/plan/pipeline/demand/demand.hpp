@@ -62,6 +62,8 @@ public:
     void restart(const Work& gap, const RoleTick&);
     // The unit of load has changed.
     void scale(double factor);
+    // The patterns lose the load of the period between so many seconds ago.
+    void leave_out(double from_ago_s, double until_ago_s) { patterns_.leave_out(from_ago_s, until_ago_s); }
     // Of the last days, as a mean of minutes.
     [[nodiscard]] double highest_load() const { return patterns_.days.highest(); }
     [[nodiscard]] double request_load() const { return request_cost_.load; }
