@@ -154,9 +154,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
 
 // One that is not answered is asked for again by the next throughput tick.
 void Planner::want_studies(TimePoint now) {
-    if (config().policy.forecast_study == ForecastStudy::when_asked ||
-        !(config().enable_throughput_scaling || pipeline_))
-        return;
+    if (config().policy.forecast_study == ForecastStudy::when_asked || !policy_->needs_studies()) return;
     for (const Series series : policy_->demand().studies_due()) emit(now, StudyWanted{series});
 }
 

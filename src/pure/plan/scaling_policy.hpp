@@ -98,6 +98,8 @@ public:
     // Whether the last traffic reading counted a request.
     [[nodiscard]] virtual bool arrivals() const = 0;
 
+    // Whether a study of the predictors can change a decision.
+    [[nodiscard]] virtual bool needs_studies() const { return config().enable_throughput_scaling; }
     [[nodiscard]] virtual DemandForecast& demand() = 0;
     [[nodiscard]] virtual const DemandForecast& demand() const = 0;
     [[nodiscard]] virtual ModelSummary model_summary(Role) const = 0;

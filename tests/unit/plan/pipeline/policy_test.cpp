@@ -26,8 +26,10 @@ struct Rig {
     void feed(EventBody body) {
         for (const Effect& effect : planner.step({at_seconds(now), std::move(body)})) {
             if (const auto* report = std::get_if<DiagnosticsReport>(&effect.body)) last = *report;
-            if (const auto* study = std::get_if<StudyWanted>(&effect.body))
+            if (const auto* study = std::get_if<StudyWanted>(&effect.body)) {
+                ++studies;
                 feed(SeriesStudied{study->series});
+            }
         }
     }
     void pass(Role role, std::size_t worker, double seconds, const ScheduledRequests& scheduled,
@@ -45,6 +47,7 @@ struct Rig {
     [[nodiscard]] const RoleWhy& why(Role role) const { return last.why.role[role].value(); }
 
     plan::Planner planner;
+    int studies = 0;
     DiagnosticsReport last;
     std::array<std::int64_t, 4> counters{};
     double now = 0.0;
@@ -78,6 +81,17 @@ TEST_CASE("pipeline: the predictor and its warm-up trace take effect without a t
     }
     CHECK(after_warm_up(LoadPredictor::choose, false).recommend.replicas == Replicas{1});
     CHECK(after_warm_up(LoadPredictor::constant, true).recommend.replicas == Replicas{1});
+}
+
+TEST_CASE(
+    "pipeline: without a traffic source, the default predictor is studied only for a load that it foresees") {
+    const auto studies_for = [](const auto& rate_in_minute) {
+        Rig rig{advisory(Mode::prefill)};
+        for (int minute = 1; minute <= 45; ++minute) rig.prompts(rate_in_minute(minute), 60.0 * minute);
+        return rig.studies;
+    };
+    CHECK(studies_for([](int minute) { return 2.0 + 0.5 * (minute * minute % 7); }) == 0);
+    CHECK(studies_for([](int minute) { return 1.0 + 0.2 * minute; }) > 0);
 }
 
 TEST_CASE("pipeline: the assumed start-up time sets how far a rise is followed") {
