@@ -375,6 +375,13 @@ TEST_CASE(
     }
 }
 
+TEST_CASE("a load that has just returned keeps its replicas") {
+    for (const std::uint64_t seed : {2405U, 3700U}) {
+        const std::string problem = Run{seed, false}.play();
+        CHECK_MESSAGE(problem.empty(), "seed ", seed, ": ", problem);
+    }
+}
+
 TEST_CASE("the same holds across namespaces, where loads also come before reserves") {
     constexpr std::uint64_t thinning = 4;  // it runs a quarter as many seeds
     const std::uint64_t first = setting("OPERATIONS_FIRST", 0);

@@ -91,7 +91,7 @@ void Pipeline::end_absence(const PerRole<Measurement>& measured) {
     };
     const bool served =
         tick.now - absence_->since >= Seconds{outcome_window_s} && all([&](const Measurement& c) {
-            return c.demand.measured &&
+            return c.demand.measured && !c.demand.filling &&
                    serving(c.tick) >= std::max(c.tick.ranks, engines_of(last_need(c), c.tick));
         });
     const bool gone = absence_->quiet_s >= idle_time(config_).count() ||

@@ -38,7 +38,7 @@ Needs needs_of(const Facts& facts, const Recommendation& recommended) {
     present =
         std::max({present, recommended.scheduled.value_or(present), Replicas{demand.traffic.idle ? 0 : 1}});
     // While the replicas have room, the last load is only expected to return.
-    Replicas& tier = facts.has_room() ? forecast : present;
+    Replicas& tier = facts.has_room() && !demand.filling ? forecast : present;
     tier = std::max(tier, facts.last_need.value_or(tier));
     // The load reads low while a backlog drains.
     present = std::max(

@@ -92,6 +92,11 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     keep(std::max(enough + tick.replicas_for(static_cast<double>(tick.fleet.backlogged)),
                   tick.fleet.breach ? tick.ready : enough),
          Reason::scale_down_refused_consolidation);
+    // The level can take the return of a load for noise. The replicas that it keeps busy stay anyway,
+    // unless its clients keep any number busy.
+    if (demand.measured && !tick.fleet.in_flight.fixed_concurrency())
+        keep(std::min(tick.ready, tick.replicas_for(demand.served)),
+             Reason::scale_down_refused_consolidation);
     const bool waits = out.replicas < tick.counted_replicas;
     keep(enough_.largest(tick.now - window).value_or(enough), Reason::scale_down_stabilizing);
     const Replicas from = std::max(tick.counted_replicas,

@@ -16,6 +16,7 @@ constexpr double max_unheard_factor = 2.0;  // bounds the load that is inferred 
 constexpr std::size_t min_steps = 3;        // the fewest that show noise
 constexpr double gone_load_factor = 1.5;    // a load this far below the earlier one is another situation
 constexpr double min_saturated_s = 20.0;    // batches absorb a shorter peak
+constexpr double filling_s = 40.0;          // a few requests long
 constexpr double let_in_share = 0.25;  // of a queue that has gone; the engines' count of it is this uncertain
 constexpr double capacity_error = 0.025;  // of the load; it remains however exact the forecast is
 constexpr double max_margin_share = 1.0;  // of the forecast; a larger rise is a jump
@@ -223,6 +224,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.tuning = tick.tuning.value_or(backtest::usual_tuning(d.usual_margin, tick.startup.count()));
     if (!d.measured) return d;
 
+    d.filling = step_s_ * static_cast<double>(series_.size()) < filling_s;
     d.overloaded = served_ >= full_share * tick.ready_engines();
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
     if (tick.unserved || tick.gateway_silent_since) d.hidden_load = series_.highest();

@@ -20,8 +20,9 @@ struct Demand {
     DemandBasis basis = DemandBasis::unknown;
     bool measured = false;
     bool overloaded = false;  // the measured load fills the ready replicas
-    bool jumping = false;     // the next interval will show the size of a jump
-    bool capped = false;      // the engines have recently looked capped by a router
+    bool filling = false;  // the engines have just begun to serve, and read low until their batches are full
+    bool jumping = false;  // the next interval will show the size of a jump
+    bool capped = false;   // the engines have recently looked capped by a router
     double load = 0.0;
     double served = 0.0;  // in the last interval, like the next two
     double tokens_per_s = 0.0;
