@@ -150,6 +150,8 @@ void Candidates::run(const Round& round, const Conditions& c) {
     const Counts counts = follow_forecasts(round, c);
     // No candidate is better than another at what the maximum does not allow.
     const double demand = std::min(round.demand, c.maximum);
+    // Once their queues are full, engines no longer see how high a burst is. They did at its beginning.
+    const double peak = std::max(demand, std::min(round.forecasts[ForecastKind::level], c.maximum));
     const double ample_ready =
         std::max(c.minimum, static_cast<double>(counts.ready.at(rule_of(ample)))) + c.quick_replicas;
     const auto kept = static_cast<float>(round.kept);
@@ -157,8 +159,8 @@ void Candidates::run(const Round& round, const Conditions& c) {
     for (std::size_t minimum = 0; minimum < fleets_.size(); ++minimum) {
         Fleets& own = fleets_[minimum];
         const auto floor = static_cast<float>(floor_of(minimum, c));
-        if (minimum > 0 && minimum_of(minimum) > ample_ready &&
-            demand > std::max(ample_ready, minimum_of(minimum - 1))) {
+        if (minimum > 0 && std::min(demand, minimum_of(minimum)) > ample_ready &&
+            peak > minimum_of(minimum - 1)) {
             own.first_needed = own.first_needed.value_or(round.now);
             own.last_needed = round.now;
         }
