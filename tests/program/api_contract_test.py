@@ -136,6 +136,7 @@ class Contract(LiveCase):
                 self.expect(401, planner, "POST", f"/v1/decisions/0/{verb}", headers=headers)
             self.expect(401, planner, "PUT", "/v1/inventory", {"decode": {"ready": 1}}, headers)
             self.expect(401, planner, "PATCH", "/v1/config", {"itl": 41}, headers)
+            self.expect(401, planner, "POST", "/v1/forget", {}, headers)
             self.expect(401, planner, "PATCH", "/v1/min-endpoints", {"decode_min_endpoint": 2}, headers)
             for method in ("PUT", "DELETE"):
                 self.expect(401, planner, method, "/v1/schedules/a", headers=headers)
