@@ -26,8 +26,6 @@ struct Conditions {
     double dead_band = 0.0;               // a scale-down needs room for this much more load
     double quick_replicas = 0.0;          // that a pool can add without a delay
     bool idle = false;                    // the role goes to its minimum without a window
-    bool periodic = false;                // the load has a period
-    bool replacing = false;               // replicas have been lost, and are not back yet
     double usual_margin = 0.0;            // for a load about which nothing is known
     std::optional<double> utilization{};  // these three are settings; this one replaces the headroom
     std::optional<double> fixed_margin{};

@@ -11,11 +11,10 @@ double Incidents::ordinary(double mean_load) const {
     return counted_s * mean_load + others_factor * others_;
 }
 
-double Incidents::counted_share(double mean_load, double caution) const {
+double Incidents::counted_share(double mean_load) const {
     constexpr double second_share = 0.25;  // enough for a reserve if the two came within hours of the start
     const double all = aside_ + running_;
-    const double counted =
-        ordinary(mean_load) + second_share * (second_ + std::min(aside_, running_)) + caution * all;
+    const double counted = ordinary(mean_load) + second_share * (second_ + std::min(aside_, running_));
     return all > counted ? counted / all : 1.0;
 }
 

@@ -18,11 +18,10 @@ public:
     // The next load does not continue the last one.
     void interrupt() { recent_.clear(); }
 
-    // Also sets the conditions that follow from the load.
+    // Also sets the dead band, which follows from the load.
     [[nodiscard]] forecast::Forecasts add(double level, double seconds, Conditions& conditions) {
         recent_.add(level);
         patterns_.add(level, level, seconds);
-        conditions.periodic = patterns_.recurring(0.0).has_value();
         conditions.dead_band = dead_band(level, recent_.swing(1.0));
         const double trend =
             std::clamp(recent_.ahead(conditions.startup_s), level, forecast::plausible(level));

@@ -140,7 +140,6 @@ void Tuner::calibrate(const Open& open, const Round& round, const Conditions& co
     constexpr double most_budgets = 10.0;    // a larger surprise is an incident, and counts as this much
     constexpr double most_weight = 2.0;      // of a high load
     constexpr double longest_wait_s = 10.0;  // behind a longer queue, all requests miss on any factor
-    constexpr double first_haste = 8.0;
     constexpr double least_factor = 0.75;
     constexpr double most_factor = 1.4;
     if (round.fresh) real_ = {};
@@ -149,20 +148,10 @@ void Tuner::calibrate(const Open& open, const Round& round, const Conditions& co
     if (open.judged_s <= 0.0 || real_.waiting >= longest_wait_s * ready) return;
     const double surprise = std::clamp((open.missed / open.judged_s - expected) / conditions.error_budget,
                                        -most_budgets, most_budgets);
-    // Without a history, the factor is a guess, and rises faster. A lost replica says nothing against it.
-    const double haste = surprise > 0.0 && !conditions.replacing
-                             ? 1.0 + first_haste * prior_s / (prior_s + all_.seconds)
-                             : 1.0;
-    const double weight = haste * std::min(most_weight, round.load / mean_load(all_));
+    const double weight = std::min(most_weight, round.load / mean_load(all_));
     load_factor_ =
         std::clamp(load_factor_ * std::exp(change_per_budget_s * surprise * weight * open.judged_s),
                    least_factor, most_factor);
-}
-
-// One incident in the first hour says much more than one in a week, unless a period will foresee the next.
-double Tuner::caution(const Conditions& conditions) const {
-    constexpr double young_s = 3600.0;
-    return conditions.periodic ? 0.0 : std::exp(-all_.seconds / young_s);
 }
 
 // The misses that a candidate may have had, in replica-seconds of the load.
@@ -175,7 +164,7 @@ double Tuner::allowed_misses(const Evidence& evidence, const Conditions& conditi
     constexpr double passed_factor = 1.5;
     constexpr double half_evidence_s = 12.0 * 3600.0;
     const double seconds = evidence.totals.seconds;
-    const double excused = incidents_.excused(mean_load(all_), caution(conditions));
+    const double excused = incidents_.excused(mean_load(all_));
     const double planned = planned_share * conditions.error_budget * mean_load(evidence.totals);
     const double unspent = 1.0 - std::max(0.0, evidence.totals.real_missed - excused) / (planned * seconds);
     const double passed =
@@ -204,10 +193,7 @@ void Tuner::choose(Evidence evidence, const Conditions& conditions) {
     // The starts are not known by load, so they are taken to go with the work.
     const double start_s =
         start_cost * conditions.startup_s * (evidence.ceiling ? evidence.totals.work / all_.work : 1.0);
-    // Caution buys a minimum, which ends when the caution does. A long window would outlast it.
-    Evidence proven = evidence;
-    proven.aside_share = incidents_.counted_share(mean_load(all_), 0.0);
-    evidence.aside_share = incidents_.counted_share(mean_load(all_), caution(conditions));
+    evidence.aside_share = incidents_.counted_share(mean_load(all_));
     const Candidate last = chosen_;
     constexpr double never = std::numeric_limits<double>::infinity();
     double least = never;
@@ -219,7 +205,7 @@ void Tuner::choose(Evidence evidence, const Conditions& conditions) {
     const bool incidents_go_on = std::ranges::count(minimum_costs, never) + 1 < std::ssize(minimum_costs);
     for_each_rule([&](Candidate c) {
         if (!incidents_go_on && has_wide_margin(c, conditions)) return;
-        const Candidates::Sums bare = candidates_.sums_of(c, proven);
+        const Candidates::Sums bare = candidates_.sums_of(c, evidence);
         const auto missed_with = [&](ForecastKind kind) {
             return candidates_
                 .sums_of({static_cast<std::size_t>(kind), c.window, c.margin, 0}, {evidence.aside_share})

@@ -73,7 +73,6 @@ private:
     void run(const Open&, const Conditions&);
     void calibrate(const Open&, const Round&, const Conditions&);
     void follow_cost(const Interval&);
-    [[nodiscard]] double caution(const Conditions&) const;
     [[nodiscard]] double allowed_misses(const Evidence&, const Conditions&) const;
     void choose(Evidence, const Conditions&);
     [[nodiscard]] Tuning describe(const Evidence&, const Conditions&) const;

@@ -97,17 +97,6 @@ TEST_CASE("tuner: two bursts buy no minimum, and a third does") {
     CHECK(burst_after(6.0).minimum == Replicas{9});
 }
 
-TEST_CASE("tuner: in its first hour, one burst buys a minimum for an hour, unless the load has a period") {
-    for (const bool periodic : {false, true}) {
-        TunedRole role;
-        role.conditions.periodic = periodic;
-        role.run(30.0 * minute, level_at(2.0));
-        role.run(3.0 * minute, level_at(8.0));
-        CHECK(role.run(20.0 * minute, level_at(2.0)).minimum == Replicas{periodic ? 0 : 8});
-        CHECK(role.run(45.0 * minute, level_at(2.0)).minimum == Replicas{0});
-    }
-}
-
 TEST_CASE("tuner: a large load that has gone stops counting, and counts again when it returns") {
     for (const double factor : {3.0, 10.0}) {
         TunedRole role;

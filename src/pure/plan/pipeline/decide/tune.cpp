@@ -27,8 +27,6 @@ backtest::Conditions conditions_of(const Facts& facts, bool refused, Replicas sc
         .dead_band = backtest::dead_band(demand.load, demand.swing) / tick.ranks,
         .quick_replicas = tick.warm_engines / tick.ranks,
         .idle = demand.traffic.idle,
-        .periodic = demand.periodic,
-        .replacing = tick.unavailable > Replicas{0},
         .usual_margin = demand.usual_margin,
         .utilization = facts.capacity.utilization,
         .fixed_margin = demand.fixed_margin};

@@ -234,7 +234,6 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.arrived = series_.mean(1);
     d.held_back = is_held_back(tick);
     d.forecasts = forecasts(series_.level(), d.horizon.count(), tick);
-    d.periodic = patterns_.recurring(0.0).has_value();
     d.last_week = patterns_.calendar.peak(forecast::Calendar::week_days, d.horizon.count()).value_or(0.0);
     const bool expects_more = d.forecasts[d.tuning.forecast] > series_.level() + negligible_load ||
                               patterns_.recurring(0.0) || traffic.predicted_load > negligible_load;

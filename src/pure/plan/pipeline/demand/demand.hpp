@@ -36,7 +36,6 @@ struct Demand {
     double arrived = 0.0;                // in the last interval
     bool held_back = false;              // that load is low only because requests go unserved
     forecast::Forecasts forecasts;       // by each method, without a margin
-    bool periodic = false;               // a period has been found
     double last_week = 0.0;              // the highest load within the horizon, a week ago
     double usual_margin = 0.0;           // as a share of the forecast, like the next
     std::optional<double> fixed_margin;  // by a setting
