@@ -36,8 +36,10 @@ constexpr std::array may_differ{
     "InFlight.5;", "InFlight.9;", "SpeedWatch.4;", "policy.14;",
     // Counts of events that fade by a factor of e in a day, and sums whose ratio is compared.
     "PoolRecord.9;", "PoolRecord.10;", "PoolSpeeds.2;", "PoolSpeeds.3;",
-    // The size that an empty pool last had. It counts only with its time, which is compared.
-    "RoleFleet.16;",
+    // The open sums of a sample of the cost, and the unit in which the loads of the last week are stored.
+    "UsualCost.3;", "UsualCost.4;", "UsualCost.5;", "LoadRecord.1;", "LoadRecord.3;",
+    // The size and the largest batch that an empty pool last had. They count only with the time and the queues, which are compared.
+    "RoleFleet.16;", "PoolSpeed.4/SlotLimit.0;",
     // Whether an engine has this index.
     "FleetPassModel.;"};
 // clang-format on
@@ -95,8 +97,8 @@ std::string differences(Numbers own, Numbers twin) {
         if ((alike(range.least, other.least) && alike(range.most, other.most)) ||
             std::ranges::any_of(may_differ, is_named))
             continue;
-        lines += "\n" + name + ": " + std::to_string(range.least + range.most) + ", and in the twin " +
-                 std::to_string(other.least + other.most);
+        lines += "\n" + name + ": " + std::to_string(range.least) + " to " + std::to_string(range.most) +
+                 ", and in the twin " + std::to_string(other.least) + " to " + std::to_string(other.most);
     }
     return lines;
 }
