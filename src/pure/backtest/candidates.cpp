@@ -151,7 +151,9 @@ void Candidates::run(const Round& round, const Conditions& c) {
     // No candidate is better than another at what the maximum does not allow.
     const double demand = std::min(round.demand, c.maximum);
     // Once their queues are full, engines no longer see how high a burst is. They did at its beginning.
-    const double peak = std::max(demand, std::min(round.forecasts[ForecastKind::level], c.maximum));
+    const double peak = round.overloaded
+                            ? std::max(demand, std::min(round.forecasts[ForecastKind::level], c.maximum))
+                            : demand;
     const double ample_ready =
         std::max(c.minimum, static_cast<double>(counts.ready.at(rule_of(ample)))) + c.quick_replicas;
     const auto kept = static_cast<float>(round.kept);

@@ -68,6 +68,7 @@ struct Round {
     double rescaled = 1.0;    // and the part of it that is a change of the unit
     bool fresh = false;       // what came before is unknown, so each fleet has its replicas at once
     bool sets_aside = false;  // its misses; see Incidents
+    bool overloaded = false;  // the real fleet
     double inherited = 0.0;   // ready replicas that each fleet has without having ordered them
     double load = 0.0;
     double demand = 0.0;  // as in Moment

@@ -114,6 +114,7 @@ void Tuner::run(const Open& open, const Conditions& conditions) {
                       .rescaled = rescaled,
                       .fresh = open.fresh,
                       .sets_aside = incidents_.sets_aside(),
+                      .overloaded = open.work > open.ready,
                       .inherited = begins ? open.ready / open.seconds : 0.0,
                       .load = load,
                       .demand = demand_of(load, load_factor_, conditions.headroom),
