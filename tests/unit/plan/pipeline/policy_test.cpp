@@ -83,8 +83,7 @@ TEST_CASE("pipeline: the predictor and its warm-up trace take effect without a t
     CHECK(after_warm_up(LoadPredictor::constant, true).recommend.replicas == Replicas{1});
 }
 
-TEST_CASE(
-    "pipeline: without a traffic source, the default predictor is studied only for a load that it foresees") {
+TEST_CASE("pipeline: without a traffic source, the default predictor is studied only for a trend or steps") {
     const auto studies_for = [](const auto& rate_in_minute) {
         Rig rig{advisory(Mode::prefill)};
         for (int minute = 1; minute <= 45; ++minute) rig.prompts(rate_in_minute(minute), 60.0 * minute);
@@ -92,6 +91,7 @@ TEST_CASE(
     };
     CHECK(studies_for([](int minute) { return 2.0 + 0.5 * (minute * minute % 7); }) == 0);
     CHECK(studies_for([](int minute) { return 1.0 + 0.2 * minute; }) > 0);
+    CHECK(studies_for([](int minute) { return minute % 8 < 4 ? 1.0 : 4.0; }) > 0);
 }
 
 TEST_CASE("pipeline: the assumed start-up time sets how far a rise is followed") {

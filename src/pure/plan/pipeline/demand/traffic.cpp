@@ -1,5 +1,6 @@
 #include "plan/pipeline/demand/traffic.hpp"
 
+#include <numeric>
 #include <utility>
 
 #include "model/estimate.hpp"
@@ -124,6 +125,16 @@ bool TrafficAdvisor::predictor_counts(const PlannerConfig& c) const {
     if (c.load_predictor != LoadPredictor::choose || c.forecast_quantile) return true;
     const auto windows = static_cast<double>(forecast_.history(Series::num_req).size());
     return windows >= min_scored_windows && predictor_error_ <= skill_share * naive_error_;
+}
+
+// Without readings, a prediction counts only if it beats the last value and exceeds the margin. So studies,
+// which are most of a planner's work, wait for a trend that the first predictor follows, or for large steps.
+bool TrafficAdvisor::needs_studies(const PlannerConfig& c) const {
+    constexpr double large_step_share = 0.2;  // of the mean; a margin covers the rest
+    if (ever_read_ || predictor_counts(c)) return true;
+    const std::span<const double> history = forecast_.history(Series::num_req);
+    return naive_error_ * static_cast<double>(history.size()) >
+           large_step_share * std::accumulate(history.begin(), history.end(), 0.0);
 }
 
 void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleInput>& roles,

@@ -75,11 +75,8 @@ public:
     }
     // By the last reading, if that was usable.
     [[nodiscard]] std::optional<double> counted_rps() const { return counted_rps_; }
-    // Without readings, a prediction counts only if it beats the last value. Studies are most of a planner's
-    // work, so they wait until the first predictor of the mix does.
-    [[nodiscard]] bool needs_studies(const PlannerConfig& c) const {
-        return ever_read_ || predictor_counts(c);
-    }
+    // Whether a better predictor could change a decision.
+    [[nodiscard]] bool needs_studies(const PlannerConfig&) const;
     [[nodiscard]] double hit_rate() const;
     [[nodiscard]] double tokens_per_pass() const;
     // ITL at the frontends over ITL by the FPMs, which leave out the scheduler's time on some engines.
