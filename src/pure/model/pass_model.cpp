@@ -92,16 +92,20 @@ void PassModel::audit(Kind& kind, const PassSample& sample) {
         const auto capacity = std::ssize(kind.store.slots());
         const bool changed =
             kind.seen > settled_passes && 4 * std::ranges::count_if(kind.store.slots(), similar) > capacity;
-        for (Kind* each : {&decode_, &prefill_}) {
-            if (changed) {
-                each->store.clear();
-                each->speed.reset();
-                each->refilling = each->fit.ready();
-            }
+        if (changed) drop_samples();
+        for (Kind* each : {&decode_, &prefill_})
             each->seen = std::min(each->seen, static_cast<std::uint64_t>(capacity));
-        }
     }
     trusted_ = within;
+}
+
+void PassModel::drop_samples() {
+    for (Kind* kind : {&decode_, &prefill_}) {
+        kind->store.clear();
+        kind->speed.reset();
+        kind->refilling = kind->fit.ready();
+        kind->seen = std::min<std::uint64_t>(kind->seen, kind->store.slots().size());
+    }
 }
 
 void PassModel::elapse(double seconds) {

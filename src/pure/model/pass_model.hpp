@@ -28,6 +28,8 @@ public:
     // Returns true if a fit changed.
     bool observe(const PassSample&);
     void refit();
+    // The fits stay until there are enough new samples.
+    void drop_samples();
     // Lets old samples follow a lasting change of speed.
     void elapse(double seconds);
 
@@ -49,6 +51,7 @@ public:
     // Recent pass time over predicted pass time, with stalls clipped.
     [[nodiscard]] double drift() const { return drift_; }
     [[nodiscard]] bool trusted() const { return trusted_; }
+    [[nodiscard]] std::uint64_t passes() const { return passes_; }
     [[nodiscard]] std::int64_t size() const { return prefill_.store.size() + decode_.store.size(); }
     [[nodiscard]] std::vector<PassSample> samples() const;
 
@@ -114,6 +117,8 @@ public:
     // this one is known to be, so that a mix of GPU types does not blur the role's model.
     Observed observe(EngineIndex, const PassSample&, double slower = 1.0);
     void forget(EngineIndex);
+    // Of the role's model.
+    void drop_samples() { typical_.drop_samples(); }
     // Only the role's model is used far from the present load, so only its old samples matter.
     void elapse(double seconds) { typical_.elapse(seconds); }
 

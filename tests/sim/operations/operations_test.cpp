@@ -382,6 +382,11 @@ TEST_CASE("a load that has just returned keeps its replicas") {
     }
 }
 
+TEST_CASE("the load is known soon after an update to engines that are twice as fast") {
+    const std::string problem = Run{1247, false}.play();
+    CHECK_MESSAGE(problem.empty(), problem);
+}
+
 TEST_CASE("the same holds across namespaces, where loads also come before reserves") {
     constexpr std::uint64_t thinning = 4;  // it runs a quarter as many seeds
     const std::uint64_t first = setting("OPERATIONS_FIRST", 0);

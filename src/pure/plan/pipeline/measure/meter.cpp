@@ -373,7 +373,26 @@ Cost Meter::predicted_cost(double isl, double osl) const {
     return cost;
 }
 
+// The role's model was learned on the oldest engine. Pools have a speed of their own.
+bool Meter::is_last_of_its_speed(EngineIndex index) const {
+    const auto* own = model_.find(index);
+    if (own == nullptr || number_of(index) >= engines_.size() || !pools_.empty()) return false;
+    bool replaced = false;
+    for (std::size_t i = 0; i < engines_.size(); ++i) {
+        const auto* other = model_.find(static_cast<EngineIndex>(i));
+        if (other == nullptr || other == own) continue;
+        const double factor = own->slowdown / other->slowdown;
+        if (other->model.passes() >= own->model.passes() ||
+            std::max(factor, 1.0 / factor) < distinct_pace_factor)
+            return false;
+        replaced = true;
+    }
+    return replaced;
+}
+
 void Meter::forget(EngineIndex index) {
+    // A fit through the samples of two speeds takes their difference for a fixed cost.
+    if (is_last_of_its_speed(index)) model_.drop_samples();
     model_.forget(index);
     dialect_.forget(index);
     if (number_of(index) < engines_.size()) engines_[number_of(index)] = {};

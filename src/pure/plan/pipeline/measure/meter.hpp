@@ -189,6 +189,7 @@ private:
     void track_first_tokens(Engine&, const PassFacts&, double seconds, const Backlog& queue, TimePoint now);
     void find_hot_engines(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now,
                           FleetSummary&);
+    [[nodiscard]] bool is_last_of_its_speed(EngineIndex) const;
     void copy_slowdown(EngineIndex);
     [[nodiscard]] EngineLimits known_limits(const Engine&) const;
 
