@@ -99,6 +99,17 @@ TEST_CASE("pools: a move costs no replica that the load needs") {
     }
 }
 
+TEST_CASE("pools: a move to slower replicas orders no more of them than will stay") {
+    Deployment deployment = pooled_deployment(64 / pool_seeds_per_twin);
+    deployment.length_s = 0.5 * hour_s;
+    const Run r = run(deployment, {});
+    const auto target = [](const Step& step) { return step.pools.at(1).target; };
+    REQUIRE(target(r.steps.back()) > 30);
+    CHECK(target(std::ranges::max(r.steps, {}, target)) <= target(r.steps.back()) + 2);
+    // More replicas for the same requests are no burst.
+    CHECK(r.steps.back().role.decode.tuning.value_or(Tuning{}).attainment >= 0.99);
+}
+
 TEST_CASE("pools: a slow replica stays while the others cannot carry the load") {
     CHECK(first_safety_limit(run(pooled_deployment(335), {})).value_or("") == "");
 }

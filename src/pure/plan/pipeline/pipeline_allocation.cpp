@@ -181,6 +181,7 @@ void Pipeline::follow_pools(const RoleStages& stages) {
     s.mix.change_unit(capacity);
     s.demand.scale(s.meter.set_reference(market.pools[*next].index));
     if (capacity == 1.0) return;
+    s.tuner.scale(1.0 / capacity);
     // These remember counts in the old unit.
     s.stabilize = {};
     s.bound = {};

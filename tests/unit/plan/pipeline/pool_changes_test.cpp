@@ -88,8 +88,7 @@ TEST_CASE("pool changes: hours after a change of speed, the mix costs little mor
         pools[0].initial = 20;
         ratios.push_back(mixed /
                          std::min(cost({pools[0]}, {slowdowns[0]}), cost({pools[1]}, {slowdowns[1]})));
-        // The limit that the pools guide states. A faster pool's capacity can stay too low for hours.
-        CHECK(ratios.back() <= 1.6);
+        CHECK(ratios.back() <= 1.5);  // the limit that the pools guide states
     });
     const double mean = std::reduce(ratios.begin(), ratios.end()) / static_cast<double>(ratios.size());
     MESSAGE("mean ", mean, ", above 1.05: ", std::ranges::count_if(ratios, [](double r) { return r > 1.05; }),

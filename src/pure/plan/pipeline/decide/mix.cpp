@@ -30,6 +30,13 @@ double snapped(double factor) {
     return factor < same_speed_factor && factor > 1.0 / same_speed_factor ? 1.0 : factor;
 }
 
+double level_of(Offers offers, const Counts& counts) {
+    double paces = 0.0;
+    for (std::size_t i = 0; i < counts.size(); ++i)
+        paces += offers[i].pace * static_cast<double>(std::max<std::int64_t>(0, counts[i]));
+    return ratio(capacity_of(offers, counts), paces, 1.0);
+}
+
 Replicas counted(Offers offers, const Counts& counts, double rounding) {
     const double capacity = capacity_of(offers, counts);
     return Replicas{
@@ -70,6 +77,9 @@ Market MixStage::observe(RoleTick& tick, const TickInput& in, PoolSpeeds& speeds
         weights += static_cast<double>(speed.heard) * ratio(market.offers[i].pace * tick.ranks, speed.ranks);
     }
     tick.engine_weight = std::max(useless_pace, ratio(weights, heard, 1.0));
+    tick.engine_level =
+        level_of(market.offers,
+                 counts_of(market, [](const PoolView& pool) { return pool.serving() + pool.disrupted; }));
     count_as_reference(tick, market, in);
     // A pool that returns, or that is measured for the first time, is a new reason to move.
     if (std::ranges::any_of(market.pools,

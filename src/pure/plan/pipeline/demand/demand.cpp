@@ -76,7 +76,8 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     const FleetSummary& fleet = tick.fleet;
     if (!end_at_last_report(work, fleet, tick.now)) return std::nullopt;
     const double engines = static_cast<double>(fleet.engines) * tick.engine_weight;
-    const bool few = engines < heard_share * tick.ready_engines();
+    const double heard = engines * tick.engine_level;
+    const bool few = heard < heard_share * tick.ready_engines();
     unheard_since_ = few && ever_measured_ ? std::optional{unheard_since_.value_or(tick.now)} : std::nullopt;
     // The interval in which reports return is incomplete.
     const bool returning = std::exchange(silent_, fleet.engines == 0);
@@ -88,7 +89,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     blind_s_ = 0.0;
     ever_measured_ = true;
     // Ready engines that keep silent are assumed to do the same work as the others.
-    const double unheard = std::clamp(tick.ready_engines() / engines, 1.0, max_unheard_factor);
+    const double unheard = std::clamp(tick.ready_engines() / heard, 1.0, max_unheard_factor);
     const double coverage = std::min(unheard, std::exchange(unheard_, unheard));
 
     Arrivals arrivals{work};

@@ -30,6 +30,7 @@ struct RoleTick {
     Replicas disrupted{};          // of the ready ones, which serve until they are removed
     double ranks = 1.0;            // engines per replica
     double engine_weight = 1.0;    // of a mean reporting engine, in engines of the reference pool
+    double engine_level = 1.0;     // how far its pool can raise that; `ready` includes it
     double warm_engines = 0.0;     // that a quick pool can add to a burst
     std::optional<Tuning> tuning;  // empty until the backtest has run
     Seconds startup{0.0};
