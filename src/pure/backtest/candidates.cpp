@@ -53,7 +53,7 @@ double Candidates::floor_of(std::size_t minimum, const Conditions& c) const {
 }
 
 double Candidates::called_for_s(std::size_t minimum, double now) const {
-    constexpr double least_patience_s = 1200.0;
+    constexpr double least_patience_s = 2400.0;
     constexpr double patience_factor = 2.0;
     const Fleets& own = fleets_[minimum];
     if (!own.first_needed) return -1.0;

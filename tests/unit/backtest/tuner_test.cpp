@@ -97,6 +97,18 @@ TEST_CASE("tuner: two bursts buy no minimum, and a third does") {
     CHECK(burst_after(6.0).minimum == Replicas{9});
 }
 
+TEST_CASE("tuner: the minimum for two bursts of the first hour lasts up to 40 minutes") {
+    TunedRole role;
+    for (int burst = 0; burst < 2; ++burst) {
+        role.run(12.0 * minute, level_at(2.0));
+        role.run(2.0 * minute, level_at(8.0));
+    }
+    const Tuning tuned = role.run(5.0 * minute, level_at(2.0));
+    CHECK(tuned.minimum == Replicas{8});
+    CHECK(tuned.reserve_lasts == Seconds{35.0 * minute});
+    CHECK(role.run(36.0 * minute, level_at(2.0)).minimum == Replicas{0});
+}
+
 TEST_CASE("tuner: a large load that has gone stops counting, and counts again when it returns") {
     for (const double factor : {3.0, 10.0}) {
         TunedRole role;
