@@ -1,8 +1,11 @@
 #include "forecast/load/calendar.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <span>
+
+#include "forecast/load/bridge.hpp"
 
 namespace dynaplan::forecast {
 
@@ -22,6 +25,11 @@ void Calendar::scale(double factor) {
     for (float& load : peaks_) load *= static_cast<float>(factor);
 }
 
+void Calendar::leave_out(double from_ago_s, double until_ago_s) {
+    const double rest_s = bucket_s - open_s_;
+    bridge(peaks_, (from_ago_s + rest_s) / bucket_s, (until_ago_s + rest_s) / bucket_s);
+}
+
 std::optional<double> Calendar::peak(std::size_t days_ago, double seconds) const {
     const std::size_t back = days_ago * buckets_per_day + 1;
     if (peaks_.size() <= back) return std::nullopt;
@@ -37,6 +45,13 @@ std::optional<double> Calendar::ahead(std::size_t days_ago, double level, double
     // A rise that has come early today does not come again.
     const double risen = std::min(*highest, level + *highest - before);
     return risen > least_rise_factor * level ? risen : level;
+}
+
+double Calendar::usually_ahead(double level, double seconds) const {
+    std::array<double, 3> days{};
+    for (std::size_t i = 0; i < days.size(); ++i) days.at(i) = ahead(i + 1, level, seconds).value_or(level);
+    std::ranges::sort(days);
+    return days[1];
 }
 
 }  // namespace dynaplan::forecast

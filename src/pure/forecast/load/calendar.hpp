@@ -14,12 +14,16 @@ public:
     // Takes the level of the load for this time. A gap must be added too, or the days would lose their phase.
     void add(double level, double seconds);
     void scale(double factor);
+    // Replaces the load of the period between so many seconds ago by that around it.
+    void leave_out(double from_ago_s, double until_ago_s);
 
     // The highest load of the `seconds` that followed this time, so many days ago. Empty if that is not
     // known.
     [[nodiscard]] std::optional<double> peak(std::size_t days_ago, double seconds) const;
     // Where `level` leads within `seconds` if the load rises as it did then.
     [[nodiscard]] std::optional<double> ahead(std::size_t days_ago, double level, double seconds) const;
+    // The same for a rise that came at this time on two of the last three days, or else `level`.
+    [[nodiscard]] double usually_ahead(double level, double seconds) const;
 
     template <class Archive>
     void archive(Archive& a) {

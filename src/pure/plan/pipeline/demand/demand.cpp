@@ -16,6 +16,7 @@ constexpr double max_unheard_factor = 2.0;  // bounds the load that is inferred 
 constexpr std::size_t min_steps = 3;        // the fewest that show noise
 constexpr double gone_load_factor = 1.5;    // a load this far below the earlier one is another situation
 constexpr double min_saturated_s = 20.0;    // batches absorb a shorter peak
+constexpr double filling_s = 40.0;          // a few requests long
 constexpr double let_in_share = 0.25;  // of a queue that has gone; the engines' count of it is this uncertain
 constexpr double capacity_error = 0.025;  // of the load; it remains however exact the forecast is
 constexpr double max_margin_share = 1.0;  // of the forecast; a larger rise is a jump
@@ -75,7 +76,8 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     const FleetSummary& fleet = tick.fleet;
     if (!end_at_last_report(work, fleet, tick.now)) return std::nullopt;
     const double engines = static_cast<double>(fleet.engines) * tick.engine_weight;
-    const bool few = engines < heard_share * tick.ready_engines();
+    const double heard = engines * tick.engine_level;
+    const bool few = heard < heard_share * tick.ready_engines();
     unheard_since_ = few && ever_measured_ ? std::optional{unheard_since_.value_or(tick.now)} : std::nullopt;
     // The interval in which reports return is incomplete.
     const bool returning = std::exchange(silent_, fleet.engines == 0);
@@ -87,7 +89,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     blind_s_ = 0.0;
     ever_measured_ = true;
     // Ready engines that keep silent are assumed to do the same work as the others.
-    const double unheard = std::clamp(tick.ready_engines() / engines, 1.0, max_unheard_factor);
+    const double unheard = std::clamp(tick.ready_engines() / heard, 1.0, max_unheard_factor);
     const double coverage = std::min(unheard, std::exchange(unheard_, unheard));
 
     Arrivals arrivals{work};
@@ -223,6 +225,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.tuning = tick.tuning.value_or(backtest::usual_tuning(d.usual_margin, tick.startup.count()));
     if (!d.measured) return d;
 
+    d.filling = step_s_ * static_cast<double>(series_.size()) < filling_s;
     d.overloaded = served_ >= full_share * tick.ready_engines();
     d.basis = resting || d.traffic.idle ? DemandBasis::idle : DemandBasis::measured;
     if (tick.unserved || tick.gateway_silent_since) d.hidden_load = series_.highest();

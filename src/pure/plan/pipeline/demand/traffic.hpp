@@ -75,6 +75,8 @@ public:
     }
     // By the last reading, if that was usable.
     [[nodiscard]] std::optional<double> counted_rps() const { return counted_rps_; }
+    // Whether a better predictor could change a decision.
+    [[nodiscard]] bool needs_studies(const PlannerConfig&) const;
     [[nodiscard]] double hit_rate() const;
     [[nodiscard]] double tokens_per_pass() const;
     // ITL at the frontends over ITL by the FPMs, which leave out the scheduler's time on some engines.
