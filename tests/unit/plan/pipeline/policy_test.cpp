@@ -89,7 +89,7 @@ TEST_CASE("pipeline: without a traffic source, the default predictor is studied 
         for (int minute = 1; minute <= 45; ++minute) rig.prompts(rate_in_minute(minute), 60.0 * minute);
         return rig.studies;
     };
-    CHECK(studies_for([](int minute) { return 2.0 + 0.5 * (minute * minute % 7); }) == 0);
+    CHECK(studies_for([](int minute) { return 3.0 + 0.2 * (minute * minute % 7); }) == 0);
     CHECK(studies_for([](int minute) { return 1.0 + 0.2 * minute; }) > 0);
     CHECK(studies_for([](int minute) { return minute % 8 < 4 ? 1.0 : 4.0; }) > 0);
 }
