@@ -32,7 +32,13 @@ void Meter::close_pools(double elapsed, bool expire) {
         pools_.all()[*e.pool].arrivals += std::max(0.0, e.arrivals);
         pools_.all()[*e.pool].working += 1.0;
     }
+    const auto is_anchor = [](const PoolSpeed& pool) { return pool.working > 0.0 && pool.current(); };
+    const bool adrift = std::ranges::any_of(pools_.all(), &PoolSpeed::current) &&
+                        std::ranges::none_of(pools_.all(), is_anchor);
     pools_.close(elapsed, model_);
+    // A speed that was measured beside no other pool contains the error of the model. So this pool's samples
+    // would not fit the earlier ones.
+    if (adrift && std::ranges::any_of(pools_.all(), is_anchor)) model_.drop_samples();
 }
 
 // A pool has the lowest limits of its engines. All engines are then priced as those of the reference pool.

@@ -10,8 +10,7 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double young_gain = 0.5;        // of an interval, until the speed is known
-constexpr double least_absence_s = 60.0;  // a shorter one is a pause between requests
+constexpr double young_gain = 0.5;  // of an interval, until the speed is known
 constexpr double longest_wait_s = 86400.0;
 constexpr double changed_model_factor = 1.25;  // refits change the time of one pass by less
 constexpr double max_slowdown = 100.0;         // bounds what a broken report can do, in both directions
@@ -62,7 +61,7 @@ void PoolSpeeds::learn_speeds() {
     const auto error = [](const PoolSpeed& pool) { return pool.seconds / (pool.predicted * pool.slowdown); };
     // A pool that comes back with another speed must not teach the model under its old one.
     for (PoolSpeed& pool : pools_) {
-        if (measured(pool) && pool.idle_s > least_absence_s && has_changed(error(pool)))
+        if (measured(pool) && pool.was_absent() && has_changed(error(pool)))
             pool.relearning = PoolSpeed::convincing_intervals;
     }
     const PoolSpeed* anchor = nullptr;

@@ -19,11 +19,13 @@ struct PoolSpeed {
 
     static constexpr double settled_intervals = 60.0;  // the memory of a known speed
     static constexpr double first_wait_s = 3600.0;     // a probe costs a few minutes of one replica
+    static constexpr double least_absence_s = 60.0;    // a shorter one is a pause between requests
 
     [[nodiscard]] bool known() const { return intervals >= convincing_intervals; }
     // The speed is due for another probe, or that has not ended.
     [[nodiscard]] bool stale() const { return idle_s > wait_s || relearning > 0.0; }
     [[nodiscard]] bool current() const { return known() && !stale(); }
+    [[nodiscard]] bool was_absent() const { return idle_s > least_absence_s; }
 
     std::string name;
     double slowdown = 1.0;
@@ -66,9 +68,10 @@ public:
     [[nodiscard]] std::span<PoolSpeed> all() { return pools_; }
     [[nodiscard]] std::span<const PoolSpeed> all() const { return pools_; }
     [[nodiscard]] double slowdown(PoolIndex pool) const { return pool ? pools_[*pool].slowdown : 1.0; }
-    // A pool of unknown speed must not teach the model, unless nothing else can.
+    // A pool of unknown speed must not teach the model, unless nothing else can. One that comes back may have
+    // another speed, which its first interval shows.
     [[nodiscard]] bool teaches(PoolIndex pool) const {
-        return !pool || pools_[*pool].current() || !any_current_;
+        return !pool || (pools_[*pool].current() && !pools_[*pool].was_absent()) || !any_current_;
     }
     // Ends a measuring interval. Call with `arrivals` and `working` counted.
     void close(double elapsed, const model::FleetPassModel&);
