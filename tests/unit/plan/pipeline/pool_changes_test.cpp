@@ -108,6 +108,17 @@ TEST_CASE("pool changes: a pool that became faster while it was empty does not s
     CHECK(fleet.ready(0) <= 20);
 }
 
+TEST_CASE("pool changes: a move away from a pool that became slower ends with the replicas that it needs") {
+    PooledFleet fleet{{offered("a", 1.0, 0, 2.3155), offered("b", 3.36, 20)}};
+    fleet.load = 11.19;
+    fleet.run(1800);
+    fleet.pools[0].slowdown = 1.647;
+    fleet.pools[1].slowdown = 1.278;
+    fleet.run(hour_s);
+    CHECK(fleet.ready(1) == 0);
+    CHECK(fleet.ready(0) <= 28);
+}
+
 TEST_CASE("pool changes: without pools too, engines that become much faster give up their spare replicas") {
     for (const double after : {0.8, 0.95, 1.1}) {
         CAPTURE(after);
