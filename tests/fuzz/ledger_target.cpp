@@ -1,6 +1,7 @@
 #include <cmath>
 
 #include "backtest/history_record.hpp"
+#include "core/tuning.hpp"
 #include "fuzz/targets.hpp"
 #include "usage/baseline_record.hpp"
 #include "usage/decision_history.hpp"
