@@ -70,7 +70,7 @@ class Pauses(OperateCase):
         models.run("pause", "code", "--replicas", "2")
         self.assertRegex(models.run("pause", "--for", "2s").stderr, r"\Awarning: chat: its earlier pause stays.*\nwarning: code: .*\n\Z")
         until(lambda: pauses() == {"chat": "held", "code": 2, "summ": None, "rank": None}, "only the pause of all has ended")
-        models.run("pause", "summ", "--replicas", "1", "--for", "4s")
+        models.run("pause", "summ", "--replicas", "1", "--for", "12s")
         models.fleets["summ"].set_rate(OVERLOAD)
         self.assertRegex(models.run("pause").stderr, "summ: .*After it ends, scaling stays paused")
         until(lambda: pauses() == {"chat": "held", "code": 2, "summ": "held", "rank": "held"}, "the pause of all follows the pin")
