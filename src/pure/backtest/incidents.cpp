@@ -1,18 +1,27 @@
 #include "backtest/incidents.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 namespace dynaplan::backtest {
 
+namespace {
+
+constexpr double others_factor = 2.0;  // the misses that are set aside count up to this many times the others
+
+}  // namespace
+
 double Incidents::ordinary(double mean_load) const {
     constexpr double counted_s = 20.0;  // of the mean load; at 99%, the budget of half an hour
-    constexpr double others_factor = 2.0;
     return counted_s * mean_load + others_factor * others_;
 }
 
-double Incidents::counted_share(double mean_load) const {
-    constexpr double second_share = 0.25;  // enough for a reserve if the two came within hours of the start
+// Two incidents in a few hours are all that is known, and in days they are rare.
+double Incidents::counted_share(double mean_load, double tested_s) const {
+    constexpr double rare_share = 0.25;
+    constexpr double young_s = 4.0 * 3600.0;
+    const double second_share = std::lerp(rare_share, others_factor, std::exp(-tested_s / young_s));
     const double all = aside_ + running_;
     const double counted = ordinary(mean_load) + second_share * (second_ + std::min(aside_, running_));
     return all > counted ? counted / all : 1.0;

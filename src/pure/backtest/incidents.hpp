@@ -14,9 +14,9 @@ public:
     // Whether the misses of the next round may turn out to be those of an incident that stands out.
     [[nodiscard]] bool sets_aside() const { return !(second_ > 0.0); }
     // Of the misses that are set aside.
-    [[nodiscard]] double counted_share(double mean_load) const;
-    [[nodiscard]] double excused(double mean_load) const {
-        return (1.0 - counted_share(mean_load)) * (aside_ + running_);
+    [[nodiscard]] double counted_share(double mean_load, double tested_s) const;
+    [[nodiscard]] double excused(double mean_load, double tested_s) const {
+        return (1.0 - counted_share(mean_load, tested_s)) * (aside_ + running_);
     }
 
     // Takes the misses of a round, and moves those of all candidates once it is clear what they are.

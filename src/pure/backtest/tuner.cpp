@@ -165,7 +165,7 @@ double Tuner::allowed_misses(const Evidence& evidence, const Conditions& conditi
     constexpr double passed_factor = 1.5;
     constexpr double half_evidence_s = 12.0 * 3600.0;
     const double seconds = evidence.totals.seconds;
-    const double excused = incidents_.excused(mean_load(all_));
+    const double excused = incidents_.excused(mean_load(all_), all_.seconds);
     const double planned = planned_share * conditions.error_budget * mean_load(evidence.totals);
     const double unspent = 1.0 - std::max(0.0, evidence.totals.real_missed - excused) / (planned * seconds);
     const double passed =
@@ -194,7 +194,7 @@ void Tuner::choose(Evidence evidence, const Conditions& conditions) {
     // The starts are not known by load, so they are taken to go with the work.
     const double start_s =
         start_cost * conditions.startup_s * (evidence.ceiling ? evidence.totals.work / all_.work : 1.0);
-    evidence.aside_share = incidents_.counted_share(mean_load(all_));
+    evidence.aside_share = incidents_.counted_share(mean_load(all_), all_.seconds);
     const Candidate last = chosen_;
     constexpr double never = std::numeric_limits<double>::infinity();
     double least = never;

@@ -109,6 +109,15 @@ TEST_CASE("tuner: the minimum for two bursts of the first hour lasts up to 40 mi
     CHECK(role.run(36.0 * minute, level_at(2.0)).minimum == Replicas{0});
 }
 
+TEST_CASE("tuner: two bursts in the first hours buy a minimum that lasts until a third is due") {
+    TunedRole role;
+    for (const double pause : {10.0, 70.0}) {
+        role.run(pause * minute, level_at(2.5));
+        role.run(5.0 * minute, level_at(5.0));
+    }
+    CHECK(role.run(70.0 * minute, level_at(2.5)).minimum == Replicas{5});
+}
+
 TEST_CASE("tuner: a large load that has gone stops counting, and counts again when it returns") {
     for (const double factor : {3.0, 10.0}) {
         TunedRole role;
