@@ -116,7 +116,7 @@ class Dashboard(unittest.TestCase):
         engines.calm()
         browser.until(f"{NOW}.includes('Decision #0 is awaiting')")
         browser.until("(document.querySelector('#decisions tbody') || {innerText: ''}).innerText.includes('scale_up')")
-        self.assertEqual(browser.ask(TILES)["Decode replicas"], [f"4 / {decision['decode']}", "warn"])
+        browser.until(TILES, lambda tiles: tiles["Decode replicas"] == [f"4 / {decision['decode']}", "warn"])
         self.assertRegex(browser.ask(BLOCKING), r"Waiting for the scheduler decision_pending\s+Since .* acknowledged, at the latest in \d+")
         self.assertIn(f"4 → {decision['decode']}", browser.text("#recent"))
         self.assertTrue(all(map(browser.on_first_screen, ("#figures", "#blocking", "#recent"))))
