@@ -52,6 +52,12 @@ struct Rig {
         }
         REQUIRE(holds);
     }
+    // ZeroMQ tells of a connection on a socket of its own, so a report can arrive before the news of its
+    // link.
+    void expect_links(const std::vector<bool>& expected) {
+        until([&] { return seen.links.size() >= expected.size(); });
+        CHECK(seen.links == expected);
+    }
     // Runs what is ready now, and nothing that has to be waited for.
     void settle() {
         io.restart();

@@ -122,8 +122,8 @@ TEST_SUITE("unit") {
         rig.until([&] { return rig.counts.received == 2 * n; });
         CHECK(rig.seen.reports.size() == n);
         CHECK(rig.refused("repeated") == n);
-        CHECK(rig.seen.links == std::vector<bool>{true});
-        CHECK(rig.counts.links_up == 2);
+        rig.until([&] { return rig.counts.links_up == 2; });
+        rig.expect_links({true});
     }
 
     TEST_CASE("broker plane: repeats are kept where that is asked for") {

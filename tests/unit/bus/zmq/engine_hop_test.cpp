@@ -68,7 +68,7 @@ TEST_SUITE("unit") {
         CHECK(rig.counts.received == n + 1);
         CHECK(rig.counts.decoded == n + 1);
         CHECK(rig.counts.gaps == 5);
-        CHECK(rig.seen.links == std::vector<bool>{true});
+        rig.expect_links({true});
     }
 
     TEST_CASE("engine hop: no report is lost while the bus changes between polling and reading at once") {
@@ -199,7 +199,7 @@ TEST_SUITE("unit") {
         Rig rig;
         testing::RawPublisher raw{rig.context};
         rig.open({{raw.endpoint(), Role::decode}});
-        rig.until([&] { return raw.subscriptions() == 1; });
+        rig.until([&] { return raw.subscriptions() == 1 && rig.counts.connected; });
         raw.send(std::vector<std::string>{"", "12345678", std::string(std::size_t{2} << 20, 'x')});
         rig.until([&] { return raw.subscriptions() == 2; });
         raw.send(std::vector<std::string>{"", "12345678", payload("7", 0)});
@@ -207,7 +207,7 @@ TEST_SUITE("unit") {
         CHECK(rig.counts.received == 1);
         CHECK(rig.counts.errors == port::BusCounts::ByCause{{"publisher_rejected", 1}});
         CHECK(rig.counts.rejected_publishers == std::vector<std::string>{raw.endpoint()});
-        CHECK(rig.seen.links == std::vector<bool>{true, false, true});
+        rig.expect_links({true, false, true});
     }
 
     TEST_CASE("engine hop: an address where something else answers first is tried until the engine does") {

@@ -67,7 +67,8 @@ TEST_SUITE("unit") {
         CHECK(rig.counts.gaps == 5);
         CHECK(rig.refused() == 0);
         CHECK(rig.counts.identity_mismatch == 0);
-        CHECK(rig.seen.links == std::vector<bool>{true});
+        rig.until([&] { return rig.counts.links_up == 2; });
+        rig.expect_links({true});
         CHECK(rig.counts.trouble.empty());
     }
 
@@ -213,6 +214,7 @@ TEST_SUITE("unit") {
             REQUIRE(first->send(payload("7", n++), 1));
             return !rig.seen.reports.empty() && rig.seen.reports.back().role == Role::prefill;
         });
+        rig.expect_links({true, false, true});
 
         rig.plane->channel_added({key, second->endpoint(), Role::decode});
         rig.until(
@@ -253,6 +255,7 @@ TEST_SUITE("unit") {
         testing::RawPublisher hostile{rig.context};
         rig.open({{engine->endpoint(), Role::decode}, {hostile.endpoint(), Role::decode}});
         rig.until([&] { return engine->subscribers() == 1 && hostile.subscriptions() == 1; });
+        rig.until([&] { return rig.counts.links_up == 2; });
         hostile.send(
             std::vector<std::string>{std::string{wire::fpm_topic}, std::string(std::size_t{2} << 20, 'x')});
         rig.until([&] { return hostile.subscriptions() == 2 && rig.counts.links_up == 3; });
