@@ -21,6 +21,7 @@ from dataclasses import dataclass
 DOCTEST = re.compile(r"\[doctest\] test cases:\s*(\d+)\s*\|\s*(\d+) passed\s*\|\s*(\d+) failed\s*\|\s*(\d+) skipped")
 OWN = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$", re.MULTILINE)
 SKIPPED = re.compile(r"^skipped( while running)?: (.*) \((.*)\)$", re.MULTILINE)
+FAILED_CASE = re.compile(r"^TEST CASE: +(.*)\n(?:(?!TEST CASE: ).*\n)*?.*?([^/\n]+:\d+): (?:FATAL )?ERROR|^(?:FAIL|ERROR): (\w+) \(", re.MULTILINE)
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 
 # meson's results that are no failure. EXPECTEDFAIL is a test marked should_fail that did fail.
@@ -82,6 +83,12 @@ def why_skipped(record: dict) -> str:
     return "; ".join(reasons) or "no reason given"
 
 
+def failed_cases(record: dict) -> list[str]:
+    """The first few cases that doctest or unittest named as failed, for a reader who has only the end of the log."""
+    text = COLOUR.sub("", (record.get("stdout") or "") + (record.get("stderr") or ""))
+    return [method or f"{case} ({place})" for case, place, method in FAILED_CASE.findall(text)][:5]
+
+
 def count_log(path: str) -> tuple[Counts, list[str]]:
     """Counts one file; a file that cannot be read, and a line that is no record, are failures with a message."""
     total, messages = Counts(), []
@@ -105,6 +112,7 @@ def count_log(path: str) -> tuple[Counts, list[str]]:
             messages.append(f"skipped: {record.get('name', '?')} ({counts.skipped}: {why_skipped(record)})")
         if counts.failed:
             messages.append(f"failed: {record.get('name', '?')} ({record.get('result', '?')}, {counts.line()})")
+            messages += [f"failed:   {case}" for case in failed_cases(record)]
     return total, messages
 
 

@@ -111,6 +111,13 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual((code, lines[-1]), (1, "1 passed, 1 failed"))
         self.assertIn("wire", lines[0])
 
+    def test_failed_cases_are_named_and_those_that_only_printed_a_message_are_not(self):
+        text = ("TEST CASE:  talks\n\n../a/b_test.cpp:3: MESSAGE: no IPv6 here\n\n"
+                "TEST CASE:  links go down\n\n../a/b_test.cpp:9: ERROR: CHECK( x ) is NOT correct!\n"
+                "FAIL: test_pause (__main__.PauseTest.test_pause)\n")
+        _, lines = self.run_main(self.log("one.json", json.dumps(record("FAIL", text))))
+        self.assertEqual(lines[1:-1], ["failed:   links go down (b_test.cpp:9)", "failed:   test_pause"])
+
     def test_no_case_at_all_fails_the_run(self):
         self.assertEqual(self.run_main(self.log("one.json"))[0], 1)
         self.assertEqual(self.run_main(), (1, ["0 passed, 0 failed"]))
