@@ -20,10 +20,14 @@ COMMANDS = "".join(re.findall(r"```sh\n(.*?)```", GUIDE, re.S)).splitlines()
 PAUSE_ALL, RESUME_ALL, PAUSE_ONE, SCALE, PIN, ANNOTATE, ANNOTATE_PIN, RESUME = COMMANDS
 
 
-def wait_paused(planner, ticks: int = 4) -> None:
-    until(lambda: any(hold["reason"] == "paused" for hold in planner.state()["holds"]), "the planner is paused")
+def wait_ticks(planner, ticks: int) -> None:
     goal = planner.metric("dynaplan_load_ticks_total") + ticks
     until(lambda: planner.metric("dynaplan_load_ticks_total") >= goal, "more ticks have run")
+
+
+def wait_paused(planner, ticks: int = 4) -> None:
+    until(lambda: any(hold["reason"] == "paused" for hold in planner.state()["holds"]), "the planner is paused")
+    wait_ticks(planner, ticks)
 
 
 @eras("august")
@@ -135,6 +139,7 @@ class Workloads(WorkloadCase):
                      for rule in workload_rules()]
         planner = self.serve({"kubernetes.poll_interval_s": 3600}, unwatched)
         planner.wait_ready()
+        wait_ticks(planner, 5)  # a planner that has just started reads the workload once more
         self.run_tool("sh", "-euc", ANNOTATE)
         self.assertEqual(planner.call("PATCH", "/v1/config", {"min_endpoint": 2})[0], 200)
         planner.err.until("decision 0: not_ready: Scaling is paused")
