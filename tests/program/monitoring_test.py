@@ -357,17 +357,21 @@ class Monitoring(LiveCase):
         planner = self.planner()
         planner.decision(0)
         # Dynamo's names are as they are.
-        self.promtool("check", "metrics", text=planner.call("GET", "/metrics")[1], allow=r"^dynamo_planner_\w+ metric names should not")
+        self.promtool("check", "metrics", text=planner.call("GET", "/metrics")[1], allow=r"^dynamo_planner_\w+ (metric names should not|use base unit)")
 
     def test_a_real_prometheus_scrapes_the_planner_and_applies_the_rules(self) -> None:
         need("prometheus")
         planner = self.planner()
         planner.decision(0)
-        page = planner.call("GET", "/metrics")[1]
         prometheus = self.prometheus(planner.listen)
         until(lambda: [target["health"] for target in prometheus.ask("targets")["activeTargets"]] == ["up"], "a scrape that works")
-        kept = until(lambda: prometheus.ask("query", query='{__name__=~"dyna.+"}')["result"], "metrics of the planner")
-        self.assertLessEqual(set(re.findall(r"^(dyna\w+)[ {]", page, re.M)), {series["metric"]["__name__"] for series in kept})
+
+        def missing() -> set[str]:
+            shown = set(re.findall(r"^(dyna\w+)[ {]", planner.call("GET", "/metrics")[1], re.M))
+            self.assertIn("dynaplan_leader", shown)
+            return shown - {series["metric"]["__name__"] for series in prometheus.ask("query", query='{__name__=~"dyna.+"}')["result"]}
+
+        until(lambda: not missing(), "Prometheus has every metric of the page")
         self.assert_rules_apply_and_none_fires(prometheus)
 
     def test_a_decision_is_one_entry_of_the_log_with_its_record(self) -> None:
