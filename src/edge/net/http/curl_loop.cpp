@@ -35,17 +35,29 @@ void CurlLoop::remove(CURL* transfer) {
     if (running_.empty() && watching_) sockets_.cancel(ignored);
 }
 
+// libcurl may have closed a socket before it asks for its removal, and another thread may have got the
+// number. So a socket is never taken out of the epoll instance: it reports once, and leaves when it is
+// closed.
 int CurlLoop::on_socket(CURL*, curl_socket_t socket, int what, void* self, void*) {
-    const int sockets = static_cast<CurlLoop*>(self)->sockets_.native_handle();
-    epoll_event wanted{.events = 0, .data = {.fd = socket}};
-    if ((what & CURL_POLL_IN) != 0) wanted.events |= EPOLLIN;
-    if ((what & CURL_POLL_OUT) != 0) wanted.events |= EPOLLOUT;
-    // If this fails, the transfer times out. Returning an error would end all transfers.
-    if (::epoll_ctl(sockets, what == CURL_POLL_REMOVE ? EPOLL_CTL_DEL : EPOLL_CTL_ADD, socket, &wanted) !=
-            0 &&
-        errno == EEXIST)
-        ::epoll_ctl(sockets, EPOLL_CTL_MOD, socket, &wanted);
+    auto* loop = static_cast<CurlLoop*>(self);
+    if (what == CURL_POLL_REMOVE) {
+        loop->wanted_.erase(socket);
+    } else {
+        loop->wanted_[socket] = what;
+        loop->arm(socket);
+    }
     return 0;
+}
+
+void CurlLoop::arm(curl_socket_t socket) {
+    const auto wanted = wanted_.find(socket);
+    if (wanted == wanted_.end()) return;
+    epoll_event event{.events = EPOLLONESHOT, .data = {.fd = socket}};
+    if ((wanted->second & CURL_POLL_IN) != 0) event.events |= EPOLLIN;
+    if ((wanted->second & CURL_POLL_OUT) != 0) event.events |= EPOLLOUT;
+    // If this fails, the transfer times out. An error for libcurl would end all transfers.
+    if (::epoll_ctl(sockets_.native_handle(), EPOLL_CTL_MOD, socket, &event) != 0 && errno == ENOENT)
+        ::epoll_ctl(sockets_.native_handle(), EPOLL_CTL_ADD, socket, &event);
 }
 
 int CurlLoop::on_timer(CURLM*, long delay_ms, void* self) {
@@ -83,9 +95,11 @@ void CurlLoop::serve_ready_sockets() {
         count = ::epoll_wait(sockets_.native_handle(), ready.data(), most, 0);
         for (int i = 0; i < count; ++i) {
             const epoll_event event = ready[static_cast<std::size_t>(i)];
+            if (!wanted_.contains(event.data.fd)) continue;
             // After an error, libcurl reads on: it then finds the cause, or the rest of the response.
             act(event.data.fd, (event.events != EPOLLOUT ? CURL_CSELECT_IN : 0) |
                                    (event.events != EPOLLIN ? CURL_CSELECT_OUT : 0));
+            arm(event.data.fd);
         }
     }
 }

@@ -29,6 +29,7 @@ public:
 private:
     static int on_socket(CURL*, curl_socket_t, int what, void* self, void*);
     static int on_timer(CURLM*, long delay_ms, void* self);
+    void arm(curl_socket_t);
     void act(curl_socket_t, int events);
     void serve_ready_sockets();
     void watch();
@@ -37,6 +38,7 @@ private:
     boost::asio::posix::stream_descriptor sockets_;
     boost::asio::steady_timer timer_;
     std::map<CURL*, std::function<void(CURLcode)>> running_;
+    std::map<curl_socket_t, int> wanted_;  // what libcurl waits for
     std::unique_ptr<CURLM, decltype(&curl_multi_cleanup)> multi_{nullptr, curl_multi_cleanup};
     bool watching_ = false;
 };
