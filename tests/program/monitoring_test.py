@@ -294,7 +294,7 @@ class Monitoring(LiveCase):
         return {"scrape.targets": [engine.url]}
 
     def prometheus(self, *addresses: str) -> Prometheus:
-        prometheus = Prometheus(self.folder, list(addresses), {}, RULES)
+        prometheus = Prometheus(self.folder, list(addresses), {}, RULES, "1s")  # also the timeout of a scrape
         self.addCleanup(prometheus.stop)
         prometheus.start()
         return prometheus
