@@ -392,6 +392,47 @@ paths:
         "401": {$ref: '#/components/responses/Unauthorized'}
         "422": {$ref: '#/components/responses/Refusal'}
         default: {$ref: '#/components/responses/Refusal'}
+  /v1/batch/lease:
+    post:
+      summary: Report batch work, and renew its lease
+      description: |
+        Call it about once a second. See docs/guides/batch.md. With several deployments, call it below `/deployments/NAME`.
+      security: [{}, {token: []}]
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [dispatcher, in_flight]
+              properties:
+                dispatcher: {type: string, description: "Its name, in at most 128 bytes. Each process needs its own."}
+                in_flight: {type: integer, minimum: 0}
+                isl: {type: number, description: "The mean input tokens of a request, without cached ones."}
+                osl: {type: number, description: "The mean output tokens. Both default to those of the model's recent requests."}
+                backlog: {type: integer, minimum: 0, description: Requests that are not sent yet.}
+                deadline_in_s: {type: number, description: "For the backlog, within a year. Negative once it has passed."}
+            example: {dispatcher: nightly, in_flight: 12, isl: 2000, osl: 500, backlog: 40000, deadline_in_s: 28800}
+      responses:
+        "200":
+          description: The lease. The first answer has a limit of 0.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [limit, valid_for_s, state, ends_in_s, late, warnings]
+                properties:
+                  limit: {type: integer, description: Send no request while this many are in flight.}
+                  valid_for_s: {type: number, description: "After this time, the limit is 0."}
+                  state: {$ref: '#/components/schemas/SpareState'}
+                  ends_in_s: {type: number, nullable: true, description: When the backlog is expected to be done.}
+                  late: {type: boolean, description: That is after the deadline.}
+                  warnings: {type: array, items: {type: string}}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "422": {$ref: '#/components/responses/Refusal'}
+        "429": {$ref: '#/components/responses/Refusal'}
+        "503": {$ref: '#/components/responses/Refusal'}
+        default: {$ref: '#/components/responses/Refusal'}
   /v1/schedules:
     get:
       summary: List the configured schedules and the one-off events
@@ -833,9 +874,38 @@ components:
               activity: {type: string}
               targets: {$ref: '#/components/schemas/Targets'}
               warnings: {type: array, items: {type: string}}
-              notes: {type: array, items: {type: string}, description: "What the tuning keeps for bursts, or leaves out."}
+              notes: {type: array, items: {type: string}, description: "What the tuning keeps for bursts or leaves out, and what batch work runs."}
+              attainment_includes_batch: {type: boolean}
+              batch: {$ref: '#/components/schemas/Batch'}
               gpu_history: {type: array, description: "The last changes as [Unix time, GPUs].", items: {type: array, items: {type: number}}}
               gpu_history_cut: {type: boolean, description: Earlier changes may have been dropped.}
+    SpareState:
+      type: string
+      description: "`open`, or why no capacity is spare."
+      enum: [open, load_unknown, standby, breach, scale_down, full]
+    Batch:
+      type: object
+      required: [state, spare, tokens_per_s, load, dispatchers]
+      properties:
+        state: {$ref: '#/components/schemas/SpareState'}
+        spare: {type: integer, description: "Further requests of the model's mean size that may be in flight."}
+        tokens_per_s: {type: number, description: The output of the requests within leases.}
+        load: {type: number, description: "Their work, in replicas."}
+        dispatchers:
+          type: array
+          items:
+            type: object
+            required: [name, in_flight, granted, limit]
+            properties:
+              name: {type: string}
+              in_flight: {type: integer}
+              granted: {type: integer, description: The requests in flight that are not load.}
+              limit: {type: integer}
+              fault: {type: string, enum: [expired, over_lease, overstates]}
+              backlog: {type: integer}
+              deadline_in_s: {type: number}
+              ends_in_s: {type: number}
+              late: {type: boolean}
     UsageRow:
       type: object
       description: Of a deployment, of all, or of an hour. null is unknown. A saving below 0 is a loss.

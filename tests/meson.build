@@ -65,7 +65,7 @@ foreach name : ['pool_decisions_test', 'review_program_test',
     'examples_test', 'attached_test', 'scrape_program_test', 'traffic_program_test', 'control_program_test', 'monitoring_test',
     'pools_program_test', 'watch_program_test', 'scale_requests_test', 'deployments_program_test', 'deployment_reload_test',
     'deployment_failover_test', 'dynamo_config_test', 'pause_program_test', 'usage_program_test', 'config_watch_test',
-    'targets_program_test', 'forget_program_test',
+    'targets_program_test', 'forget_program_test', 'batch_program_test',
     'listeners_program_test', 'reconfiguration_program_test', 'decision_log_test', 'explain_program_test', 'drain_program_test']
   test(name, find_program('python3'), suite: 'unit', timeout: 300, depends: [dynaplan, make_recording],
     args: [files('program/' + name + '.py'), dynaplan, make_recording, meson.project_source_root()])
@@ -92,6 +92,8 @@ backtest_table = executable('backtest_table', 'score/backtest_table.cpp', includ
   link_with: score_lib, dependencies: [score_deps, backtest_dep], build_by_default: false)
 earlier_fleet_table = executable('earlier_fleet_table', 'score/earlier_fleet_table.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: [score_deps, usage_dep], build_by_default: false)
+batch_table = executable('batch_table', 'score/batch_table.cpp', include_directories: include_directories('.'),
+  link_with: score_lib, dependencies: score_deps, build_by_default: false)
 readme_ledgers = executable('readme_ledgers', 'tools/readme_ledgers.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: [score_deps, usage_dep], build_by_default: false)
 backtest_bench = executable('backtest_bench', 'bench/backtest_bench.cpp', dependencies: [backtest_dep, sim_dep, fmt_dep], build_by_default: false)
@@ -148,4 +150,4 @@ foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table, bare_drain, bare_reader,
-  live_fleet, backtest_table, backtest_bench, predictor_bench, earlier_fleet_table, estimate_fleet, readme_ledgers)
+  live_fleet, backtest_table, backtest_bench, batch_table, predictor_bench, earlier_fleet_table, estimate_fleet, readme_ledgers)

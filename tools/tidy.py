@@ -96,10 +96,11 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
         "pipeline/measure": {"fleet"},
         "pipeline/demand": {"pipeline/measure", "demand", "sizing"},
         "pipeline/decide": {"pipeline/measure", "pipeline/demand", "fleet", "sizing"},
+        "pipeline/batch": {"pipeline/measure", "pipeline/decide"},
         "pipeline/claims": {"pipeline/decide"},
         "pipeline/explain": {"pipeline/measure", "pipeline/demand", "pipeline/decide"},
         "pipeline": {"pipeline/measure", "pipeline/demand", "pipeline/decide", "pipeline/claims", "pipeline/explain", "fleet", "demand",
-                     "sizing"},
+                     "sizing", "pipeline/batch"},
     },
 }
 # Subfolders may include the headers directly in their layer. In these layers, they may include only the listed ones.

@@ -20,6 +20,7 @@ TESTED_BY = {
     "docs/benchmarks/dynamo-planner.md": "tests/integration/dynamo/comparison_test.py",
     "README.md#see-what-it-would-save": "tests/program/estimate_program_test.py",
     "docs/concepts/scaling.md#load-tests-and-outages": "tests/program/forget_program_test.py",
+    "docs/guides/batch.md": "tests/program/batch_program_test.py",
     "docs/guides/estimate.md": "tests/program/estimate_program_test.py",
     "docs/guides/history.md": "tests/program/history_program_test.py",
     "README.md#scale-three-models": "tests/integration/kubernetes/readme_test.py",

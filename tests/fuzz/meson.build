@@ -31,6 +31,7 @@ fuzz_targets = {
   'baselines': [],  # likewise
   'stated_baseline': [],  # likewise
   'forgotten_period': [],  # likewise
+  'batch_report': [],  # in step_line_target.cpp
   'pause': files('pause_target.cpp'),
   'pause_stamp': files('pause_stamp_target.cpp'),
   'exec_credential': files('exec_credential_target.cpp'),

@@ -56,4 +56,14 @@ std::string try_step_line(std::string_view line) {
     return second == outcome ? "" : "what was written:\n" + outcome + "\nreads as:\n" + second;
 }
 
+std::string try_batch_report(std::string_view body) {
+    const Result<BatchReported> report = read_batch_report(body);
+    if (!report) return one_line_problem(report.error().message);
+    std::string line;
+    append_event_json(line, {at_seconds(1.0), *report});
+    Event back;
+    const bool same = StepLineParser{}.parse(line, back) && std::get<BatchReported>(back.body) == *report;
+    return same ? "" : "this does not read back: " + line;
+}
+
 }  // namespace dynaplan::fuzz

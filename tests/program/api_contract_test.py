@@ -137,6 +137,7 @@ class Contract(LiveCase):
             self.expect(401, planner, "PUT", "/v1/inventory", {"decode": {"ready": 1}}, headers)
             self.expect(401, planner, "PATCH", "/v1/config", {"itl": 41}, headers)
             self.expect(401, planner, "POST", "/v1/forget", {}, headers)
+            self.expect(401, planner, "POST", "/v1/batch/lease", {"dispatcher": "a", "in_flight": 0}, headers)
             self.expect(401, planner, "PATCH", "/v1/min-endpoints", {"decode_min_endpoint": 2}, headers)
             for method in ("PUT", "DELETE"):
                 self.expect(401, planner, method, "/v1/schedules/a", headers=headers)
@@ -248,11 +249,23 @@ class Contract(LiveCase):
         for query in ("from=night", "from=2h&last=1h", "limit=0"):
             self.expect(400, planner, "GET", f"/v1/history?{query}")
 
+    def test_0_leases(self) -> None:
+        planner = self.planner(NOWHERE)
+        report = {"dispatcher": "a", "in_flight": 0, "isl": 9, "osl": 9, "backlog": 5, "deadline_in_s": -1}
+        until(lambda: self.ask(planner, "POST", "/v1/batch/lease", report)[0] == 200, "the planner leads")
+        until(lambda: self.expect(200, planner, "POST", "/v1/batch/lease", report)["late"], "a tick has seen the dispatcher")
+        self.assertTrue(self.expect(200, planner, "GET", "/v1/status")["deployments"][0]["batch"]["dispatchers"][0]["late"])
+        self.expect(422, planner, "POST", "/v1/batch/lease", {"dispatcher": "a"})
+        names = iter(range(10_000))
+        until(lambda: self.ask(planner, "POST", "/v1/batch/lease", report | {"dispatcher": f"d{next(names)}"})[0] == 429,
+              "the model has too many dispatchers")
+
     def test_0_a_stand_by(self) -> None:
         self.planner(NOWHERE)
         second = self.planner(NOWHERE, "--set", f"journal.dir={self.folder}/journal2")
         for verb in ("complete", "fail"):
             self.expect(503, second, "POST", f"/v1/decisions/0/{verb}")
+        self.expect(503, second, "POST", "/v1/batch/lease", {"dispatcher": "a", "in_flight": 0})
         self.assertIn("leader", self.expect(503, second, "GET", "/readyz")["missing"])
         state = self.expect(200, second, "GET", "/v1/state")
         self.assertEqual((state["leader"], state["store"]["state"]), (False, "unavailable"))

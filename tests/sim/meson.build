@@ -65,6 +65,8 @@ test('unattended shared, many seeds', unattended_test, args: '-tc=shared*', env:
   suite: ['sim', 'long', 'long-unattended'], timeout: 7200)
 test('unattended incidents', unattended_test, args: '-tc=incident*', suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 1200)
 test('unattended beliefs', unattended_test, args: '-tc=beliefs*,backtest*', suite: sanitized ? ['sim', 'long', 'long-unattended'] : 'sim', timeout: 600)
+batch_test = executable('batch_test', 'batch_test.cpp', include_directories: include_directories('..'), dependencies: [unattended_dep, test_dep])
+test('batch', batch_test, suite: 'sim', timeout: 300)
 unattended_search = executable('unattended_search', 'unattended/search.cpp', 'unattended/search_main.cpp',
   dependencies: [unattended_dep, cli_dep])
 test('unattended search', find_program('python3'), args: [files('unattended/search_test.py'), unattended_search],

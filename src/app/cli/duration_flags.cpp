@@ -18,6 +18,7 @@ struct DurationFlag {
     std::string_view unit;  // of a bare number
 };
 constexpr auto duration_flags = std::to_array<DurationFlag>({
+    {"--deadline", "s"},
     {"--exec-timeout", "s"},
     {"--if-startup-time", "s"},
     {"--interval", "s"},

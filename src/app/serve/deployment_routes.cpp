@@ -151,7 +151,7 @@ LiveHttp::Handles DeploymentRoutes::handles() {
 void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest request, net::Reply reply) {
     const auto choices = [this] { return boost::algorithm::join(names(), ", "); };
     const auto of_root = {"/v1/deployments", "/v1/min-endpoints", "/v1/status", "/v1/usage",
-                          "/v1/pause",       "/v1/history",       "/v1/forget"};
+                          "/v1/pause",       "/v1/history",       "/v1/forget", "/v1/batch/lease"};
     if (&root == &all_ && request.path.starts_with("/v1/") &&
         std::ranges::count(of_root, request.path) == 0) {
         return reply.answer(net::error_response(404,

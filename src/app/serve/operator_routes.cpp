@@ -16,6 +16,7 @@
 #include "app/usage/stored_usage.hpp"
 #include "core/text.hpp"
 #include "net/http/http_status.hpp"
+#include "runtime/api/lease_route.hpp"
 #include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::app {
@@ -249,6 +250,14 @@ void answer_pause(const OperatorScope& scope, const net::HttpRequest& request, n
     }
 }
 
+net::HttpResponse lease_response(const std::vector<ServedDeployment*>& deployments, const std::string& body) {
+    if (deployments.size() == 1) return runtime::answer_lease(deployments.front()->service(), body);
+    if (deployments.empty())
+        return net::error_response(net::http_status::unavailable, "no deployment is running");
+    return net::error_response(net::http_status::unprocessable,
+                               "the planner has several models; put /deployments/NAME before the path");
+}
+
 }  // namespace
 
 void add_operator_routes(const AddRoute& add, const OperatorScope& scope) {
@@ -270,6 +279,9 @@ void add_operator_routes(const AddRoute& add, const OperatorScope& scope) {
     add("DELETE", "/v1/pause", pause);
     add("POST", "/v1/forget", [scope](const auto& request, const auto&, net::Reply reply) {
         reply.answer(answer_forget(scope.deployments(), request.body));
+    });
+    add("POST", "/v1/batch/lease", [scope](const auto& request, const auto&, net::Reply reply) {
+        reply.answer(lease_response(scope.deployments(), request.body));
     });
 }
 

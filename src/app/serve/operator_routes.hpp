@@ -6,6 +6,7 @@
 //     PUT    /v1/pause    {"replicas": 4, "duration_s": 7200}
 //     DELETE /v1/pause
 //     POST   /v1/forget   {"last": "2h"}, for one of them
+//     POST   /v1/batch/lease  {"dispatcher": "nightly", "in_flight": 12}, likewise
 //
 // The loop's thread.
 #pragma once

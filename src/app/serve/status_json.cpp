@@ -8,6 +8,8 @@
 #include "wire/base/date_time.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/step/attainment.hpp"
+#include "wire/step/batch_text.hpp"
+#include "wire/step/json_effect.hpp"
 #include "wire/step/margin_text.hpp"
 #include "wire/step/reason_text.hpp"
 #include "wire/step/trial_text.hpp"
@@ -124,6 +126,19 @@ void write_tuning_notes(wire::JsonWriter& w, const runtime::Service& service) {
     }
 }
 
+std::optional<BatchResult> batch_of(const runtime::Service& service) {
+    const auto& report = service.diagnostics();
+    return report ? report->batch : std::nullopt;
+}
+
+void write_batch(wire::JsonWriter& w, const std::optional<BatchResult>& batch) {
+    w.member("attainment_includes_batch", batch && wire::has_batch_requests(*batch));
+    if (!batch) return;
+    std::string text;
+    wire::append_batch_json(text, *batch);
+    w.key("batch").raw(text);
+}
+
 }  // namespace
 
 void write_pause(wire::JsonWriter& w, ServedDeployment& deployment) {
@@ -152,7 +167,10 @@ void write_status(wire::JsonWriter& w, ServedDeployment& deployment, bool with_h
     write_target_warnings(w, service);
     w.end_array().key("notes").begin_array();
     if (!deployment.paused()) write_tuning_notes(w, service);
+    const std::optional<BatchResult> batch = batch_of(service);
+    if (const auto note = batch ? wire::batch_note(*batch) : std::nullopt) w.value(*note);
     w.end_array();
+    write_batch(w, batch);
     runtime::write_target_survey(w, service);
     if (!with_history) return;
     w.member("gpu_history_cut", deployment.meter().gpu_changes().size() == UsageMeter::most_gpu_changes);

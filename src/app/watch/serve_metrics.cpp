@@ -3,6 +3,7 @@
 #include <array>
 
 #include "app/version.hpp"
+#include "app/watch/batch_metrics.hpp"
 #include "app/watch/dynamo_metrics.hpp"
 #include "app/watch/outcome_metrics.hpp"
 #include "app/watch/pool_metrics.hpp"
@@ -333,6 +334,7 @@ void Metrics::add(const std::string& deployment, const MetricSources& from) {
     add_ticks(out, service);
     add_knowledge(out, service);
     add_outcome_metrics(out, service.diagnostics(), service.planner().config());
+    add_batch_metrics(out, service.diagnostics());
     add_sizing_metrics(out, service.diagnostics());
     add_pool_metrics(out, service.diagnostics());
     add_dynamo_metrics(out, service);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "core/algorithm_choice.hpp"
+#include "wire/step/batch_text.hpp"
 #include "wire/step/explanation.hpp"
 
 namespace dynaplan::runtime {
@@ -65,6 +66,10 @@ std::vector<std::string> warnings_of(const Service& service, const Surroundings&
     if (around.frontend) warn("Frontend metrics", around.frontend().reason);
     if (around.gateway) warn("Gateway metrics", around.gateway().reason);
     if (service.store_reason) warn("Decision store", service.store_reason());
+    if (const auto& report = service.diagnostics(); report && report->batch) {
+        for (std::string& warning : wire::batch_warnings(*report->batch))
+            warnings.push_back(std::move(warning));
+    }
     return warnings;
 }
 

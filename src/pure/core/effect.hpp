@@ -115,6 +115,7 @@ struct TickFindings {
     std::optional<double> ttft_over_estimate;
     std::optional<double> itl_over_estimate;
     std::optional<MeasuredOutcomes> measured;  // pipeline policy, while a source reports
+    std::optional<BatchResult> batch;          // pipeline policy
     Why why;                                   // also of a tick that changes nothing
     std::int64_t engines_stuck = 0;            // left out of the load pass
     std::int64_t engines_silent = 0;

@@ -177,11 +177,27 @@ struct LoadForgotten {
     bool operator==(const LoadForgotten&) const = default;
 };
 
+// A dispatcher of batch work tells what it does, and so renews its lease.
+struct BatchReported {
+    static constexpr std::size_t max_name_bytes = 128;
+    static constexpr std::size_t max_dispatchers = 100;  // of one model
+    static constexpr Seconds lease_time{15.0};
+
+    std::string dispatcher;
+    std::int64_t in_flight = 0;
+    // Mean tokens of its requests, without cached prompt tokens. Empty: those of the model's recent requests.
+    std::optional<double> isl{};
+    std::optional<double> osl{};
+    std::optional<std::int64_t> backlog{};  // requests that it has not sent yet
+    std::optional<Seconds> deadline_in{};   // for the backlog; negative once it has passed
+    bool operator==(const BatchReported&) const = default;
+};
+
 using EventBody =
     std::variant<EngineJoined, EngineLeft, FpmArrived, InventoryRead, TrafficObserved, TickDue,
                  DecisionOutcome, DecisionPublished, DecisionRefused, DecisionRestored, ConfigChanged,
                  BusChanged, LeaderChanged, SeriesStudied, DiscoveryChanged, ForecastWarmed, LatencyObserved,
-                 UnservedObserved, ScheduleSet, ReplicaLimits, LoadForgotten>;
+                 UnservedObserved, ScheduleSet, ReplicaLimits, LoadForgotten, BatchReported>;
 struct Event {
     TimePoint at{};
     EventBody body;

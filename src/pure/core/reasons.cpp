@@ -58,6 +58,8 @@ constexpr std::array<std::string_view, reason_count> names{
     "safety_limit",
     "workload_missing",
     "last_load_applied",
+    "batch_deadline",
+    "batch_draining",
 };
 }  // namespace
 

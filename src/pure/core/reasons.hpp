@@ -63,8 +63,10 @@ enum class Reason : std::uint8_t {
     safety_limit,
     workload_missing,
     last_load_applied,
+    batch_deadline,
+    batch_draining,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::last_load_applied) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::batch_draining) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

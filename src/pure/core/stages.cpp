@@ -14,6 +14,14 @@ std::string_view to_string(ForecastKind kind) {
     return enum_name(kind, {"level", "period", "trend", "yesterday", "last_week"});
 }
 
+std::string_view to_string(SpareState state) {
+    return enum_name(state, {"open", "load_unknown", "standby", "breach", "scale_down", "full"});
+}
+
+std::string_view to_string(DispatcherFault fault) {
+    return enum_name(fault, {"none", "expired", "over_lease", "overstates"});
+}
+
 Reason order_reason(Symptom symptom) {
     switch (symptom) {
         case Symptom::late_requests: return Reason::latency_breach;

@@ -165,6 +165,41 @@ struct ObstacleResult {
     std::string cause{};
 };
 
+// Why batch work gets nothing, or `open`.
+enum class SpareState : std::uint8_t { open, load_unknown, standby, breach, scale_down, full };
+std::string_view to_string(SpareState);
+
+// What is wrong with a dispatcher.
+enum class DispatcherFault : std::uint8_t {
+    none,
+    expired,     // it has not renewed its lease
+    over_lease,  // it keeps more requests in flight than it may
+    overstates   // the engines run fewer requests than it reports
+};
+std::string_view to_string(DispatcherFault);
+
+// Counts are in requests of the dispatcher's own lengths.
+struct DispatcherResult {
+    std::string name;
+    std::int64_t in_flight = 0;
+    std::int64_t granted = 0;  // of those, the ones that are not load
+    std::int64_t limit = 0;
+    DispatcherFault fault = DispatcherFault::none;
+    std::optional<std::int64_t> backlog{};
+    std::optional<Seconds> deadline_in{};
+    std::optional<Seconds> ends_in{};  // the backlog; empty while nothing is sent
+    bool late = false;                 // it will not end by the deadline
+};
+
+// The spare capacity of a model, and who uses it.
+struct BatchResult {
+    SpareState state = SpareState::load_unknown;
+    std::int64_t spare = 0;     // further requests of the model's mean size that may be in flight
+    double tokens_per_s = 0.0;  // output of the granted requests
+    double load = 0.0;          // their work, in replicas of all roles
+    std::vector<DispatcherResult> dispatchers{};
+};
+
 struct Stages {
     DemandResult demand;
     CapacityResult capacity;

@@ -250,6 +250,8 @@ void Planner::take(const SeriesStudied& e) { policy_->demand().studied(e.series)
 
 void Planner::take(const LoadForgotten& e) { policy_->forget_load(e, now_); }
 
+void Planner::take(const BatchReported& e) { policy_->observe_batch(e, now_); }
+
 void Planner::take(const ForecastWarmed& e) {
     policy_->reset_forecasts();
     if (!e.windows.empty()) policy_->warm(e.windows);

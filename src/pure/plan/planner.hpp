@@ -172,6 +172,7 @@ private:
     void take(const ScheduleSet&);
     void take(const ReplicaLimits&);
     void take(const LoadForgotten&);
+    void take(const BatchReported&);
 
     void note_breach(Role, const EngineObservation&);
     void forget(Role, EngineIndex);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -73,6 +74,11 @@ public:
     virtual void forget_load(const LoadForgotten&, TimePoint) {}
     // `recorded` does not count the period between these times.
     [[nodiscard]] virtual LoadMemory load_memory(TimePoint, TimePoint) const { return {}; }
+
+    // A policy without leases grants nothing.
+    virtual void observe_batch(const BatchReported&, TimePoint) {}
+    // The requests that a dispatcher may have in flight. Empty if the policy does not follow it.
+    [[nodiscard]] virtual std::optional<std::int64_t> lease_of(std::string_view) const { return {}; }
 
     // Takes a new FPM. Returns false if the pass was set aside as a warm-up outlier.
     virtual bool take_report(Role, const EngineObservation&, TimePoint now) = 0;

@@ -53,6 +53,7 @@ struct Request {
     std::int64_t computed = 0;   // tokens whose KV its engine holds
     bool prefilling = true;      // prompt, or context lost to a preemption, not computed to its end
     bool preempted = false;      // has lost its KV at least once
+    bool batch = false;          // sent by a dispatcher, and not scored
     // Everything that must be in the KV cache before the next token comes out.
     [[nodiscard]] std::int64_t context() const { return isl + generated; }
 };

@@ -249,7 +249,7 @@ std::vector<TimePoint> Fleet::overdue() const {
     const auto look = [&](const Request& r) {
         const bool no_token = r.generated == 0 && now_ - r.arrived + config_.ttft_overhead > config_.ttft;
         const bool slow = r.generated > 0 && now_ - r.first_token > config_.itl * static_cast<double>(r.osl);
-        if (no_token || slow) arrived.push_back(r.arrived);
+        if (!r.batch && (no_token || slow)) arrived.push_back(r.arrived);
     };
     for_each_held(look);
     return arrived;

@@ -51,6 +51,13 @@ struct EndedPass {
     std::span<const Request> finished;
 };
 
+// Requests that were sent and are not counted here were lost.
+struct BatchCounts {
+    std::int64_t in_flight = 0;
+    std::int64_t finished = 0;
+    std::int64_t output_tokens = 0;  // of the finished ones
+};
+
 class Fleet {
 public:
     // `config` must be free of problems().
@@ -66,6 +73,9 @@ public:
     void apply(const ScaleTo& decision, TimePoint now, DecisionId id);
     // Answers with TrafficObserved over (now - window, now] after the configured delay.
     void ask_traffic(Seconds window, TimePoint now);
+    // Sends a batch request now. Returns false if it is refused.
+    bool send_batch(std::int64_t isl, std::int64_t osl);
+    [[nodiscard]] const BatchCounts& batch() const { return batch_; }
     // `watcher` sees each pass from now on, whatever the engines report.
     void watch_passes(std::function<void(const EndedPass&)> watcher) { watcher_ = std::move(watcher); }
 
@@ -151,6 +161,8 @@ private:
     void schedule_arrival();
     void on_arrival();
     void send(const Arrival& arrival, std::int64_t attempt);
+    [[nodiscard]] Request request_of(std::int64_t isl, std::int64_t osl);
+    [[nodiscard]] bool accept(const Request& r);
     void release_from_gateway();
     void enter(Request r);
     void scrape_frontend();
@@ -235,6 +247,7 @@ private:
     std::vector<Request> finished_;
     std::int64_t next_request_ = 0;
     std::int64_t inside_ = 0;  // arrived and not finished
+    BatchCounts batch_;
     std::int64_t sent_ = 0;
     std::int64_t lost_ = 0;
     std::function<void(const EndedPass&)> watcher_;

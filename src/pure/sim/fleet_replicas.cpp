@@ -79,7 +79,8 @@ void Fleet::drain(std::uint32_t replica) {
     for (Request& request : orphans_of(replica)) {
         if (config_.departure == Departure::abrupt) {
             --inside_;
-            book_.lost(request.arrived);
+            if (request.batch) --batch_.in_flight;
+            if (!request.batch) book_.lost(request.arrived);
             if (request.generated == 0) frontend_.failed_before_first_token();
         } else {
             route(std::move(request), entry_role());

@@ -28,29 +28,47 @@ void Fleet::on_client_timeout(std::int64_t request) {
 }
 
 void Fleet::send(const Arrival& arrival, std::int64_t attempt) {
-    Request r;
-    r.id = next_request_++;
-    r.arrived = now_;
+    const Request r = request_of(arrival.isl, arrival.osl);
     if (attempt < config_.clients.retries) {
         retries_[r.id] = {arrival, attempt + 1};
         agenda_.put(now_ + config_.clients.timeout, Kind::client_timeout, static_cast<std::uint32_t>(r.id));
     }
+    if (longest_request_ < arrival.isl + arrival.osl) book_.cut();
+    book_.arrived(r.arrived);
+    if (!accept(r)) book_.refused(r.arrived);
+}
+
+bool Fleet::send_batch(std::int64_t isl, std::int64_t osl) {
+    Request r = request_of(isl, osl);
+    r.batch = true;
+    if (!accept(r)) return false;
+    ++batch_.in_flight;
+    release_from_gateway();
+    return true;
+}
+
+Request Fleet::request_of(std::int64_t isl, std::int64_t osl) {
+    Request r;
+    r.id = next_request_++;
+    r.arrived = now_;
     // What no engine of the fleet can hold is cut, as a frontend with a context limit would refuse or cut it.
-    const std::int64_t most = std::min(arrival.isl + arrival.osl, longest_request_);
-    if (most < arrival.isl + arrival.osl) book_.cut();
-    r.isl = std::min(arrival.isl, most - 1);
-    r.osl = std::min(arrival.osl, most - r.isl);
+    const std::int64_t most = std::min(isl + osl, longest_request_);
+    r.isl = std::min(isl, most - 1);
+    r.osl = std::min(osl, most - r.isl);
     r.cached = std::min(static_cast<std::int64_t>(config_.traffic.kv_hit_rate * static_cast<double>(r.isl)),
                         r.isl - 1);
+    return r;
+}
+
+bool Fleet::accept(const Request& r) {
     log_.arrived(r);
-    book_.arrived(r.arrived);
     if (inside_ >= config_.queued_most || !gateway_.accept(r, past_gateway(), limited_replicas())) {
-        book_.refused(r.arrived);
         frontend_.rejected();
-        return;
+        return false;
     }
     ++inside_;
     frontend_.accepted();
+    return true;
 }
 
 void Fleet::release_from_gateway() {
@@ -220,7 +238,10 @@ void Fleet::finish(const Request& r) {
     received.first_token += config_.ttft_overhead;
     received.last_token += config_.ttft_overhead;
     log_.finished(received);
-    book_.finished(received);
+    if (!r.batch) return book_.finished(received);
+    --batch_.in_flight;
+    ++batch_.finished;
+    batch_.output_tokens += r.osl;
 }
 
 void Fleet::report(Slot& slot, ForwardPass pass) {

@@ -5,6 +5,7 @@
 
 #include "core/assert.hpp"
 #include "plan/planner.hpp"
+#include "trial/dispatched_fleet.hpp"
 
 namespace dynaplan::trial {
 
@@ -113,7 +114,9 @@ Outcome run(const Setup& setup, std::uint64_t seed) {
     // The reference's rules give one reason for the whole decision.
     limits.explained = setup.planner.preset != Preset::dynamo;
     limits.pools = setup.planner.pools;
-    ClosedLoop loop{planner, fleet, limits};
+    DispatchedFleet dispatched{fleet, setup.batch, seed,
+                               [&] { return planner.policy().lease_of(DispatchedFleet::name).value_or(0); }};
+    ClosedLoop loop{planner, dispatched, limits};
     if (!setup.schedule.ranges.empty()) loop.feed({setup.fleet.start, setup.schedule});
     Outcome o = play(setup, fleet, [&](TimePoint now) {
         loop.run_until(now);
@@ -125,6 +128,7 @@ Outcome run(const Setup& setup, std::uint64_t seed) {
     o.violations = loop.violations();
     o.refusals = loop.refusals();
     o.timeouts = loop.timeouts();
+    if (setup.batch) o.batch = dispatched.outcome();
     return o;
 }
 

@@ -14,6 +14,7 @@
 #include "profile/sweep.hpp"
 #include "sim/config.hpp"
 #include "sim/scores.hpp"
+#include "trial/batch_job.hpp"
 #include "trial/closed_loop.hpp"
 #include "trial/course.hpp"
 #include "trial/score_card.hpp"
@@ -39,6 +40,7 @@ struct Setup {
     // If false, an outcome lacks what grows with the run: decisions, notes, and all stretches but the first.
     bool detailed = true;
     Watcher watcher{};
+    std::optional<BatchJob> batch{};  // only a planner's run has it
 };
 
 struct Outcome {
@@ -51,6 +53,7 @@ struct Outcome {
     std::int64_t refusals = 0;
     std::int64_t timeouts = 0;
     std::vector<sim::PoolUse> pools;  // in the order of the configuration
+    std::optional<BatchOutcome> batch;
 };
 
 // The fleet's mode, targets and GPUs as the planner's configuration has them; where that says nothing of an

@@ -12,7 +12,7 @@ wire_request_src = files('base/date_time.cpp', 'trace/json_splitter.cpp', 'trace
   'trace/history_scope.cpp', 'stock/stock_file.cpp', 'known/known_files.cpp', 'prompt/prefix_reuse.cpp', 'prompt/prompt_blocks.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
 wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp',
-  'step/margin_text.cpp', 'step/pool_text.cpp', 'step/summary_text.cpp', 'step/trial_text.cpp',
+  'step/batch_text.cpp', 'step/margin_text.cpp', 'step/pool_text.cpp', 'step/summary_text.cpp', 'step/trial_text.cpp',
   'step/explanation.cpp', 'step/reason_text.cpp', 'step/schedule_text.cpp', 'kube/gpu_type.cpp', 'kube/graph_cost.cpp', 'kube/graph_facts.cpp', 'kube/graph_names.cpp', 'kube/graph_pools.cpp', 'kube/graph_reading.cpp', 'kube/graph_scaling.cpp', 'kube/graph_state.cpp', 'discovery/instance_id.cpp', 'kube/kube_api.cpp',
   'kube/endpoint_slice.cpp', 'kube/pause_annotations.cpp', 'kube/kube_entries.cpp', 'kube/kube_metadata.cpp', 'discovery/model_card.cpp', 'plane/nats_subject.cpp', 'base/percent.cpp',
   'discovery/worker_list.cpp', 'kube/argument_limits.cpp', 'replicas/disruptions.cpp', 'replicas/pause.cpp', 'replicas/pause_orders.cpp', 'replicas/pause_reading.cpp', 'replicas/pause_stamp.cpp',

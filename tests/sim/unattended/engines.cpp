@@ -50,13 +50,13 @@ Engines::Engines(const Deployment& deployment, const Pool& pool, std::vector<Eve
 
 // The requests that one engine finishes in a step. Below a batch of 1, it idles in between.
 double Engines::finishing(double batch, double started) const {
-    return batch * (step_s - speed_.prompt_s * started) /
-           (p_.osl * (speed_.fixed_s + speed_.request_s * std::max(batch, 1.0)));
+    return batch * (step_s - batch_prompts_s() - speed_.prompt_s * started) /
+           (p_.osl * (fixed_s() + speed_.request_s * std::max(batch, 1.0)));
 }
 
 double Engines::room(double batch) const {
     if (role_ == Role::prefill) return working_ * p_.capacity(role_) * step_s;
-    batch = std::min(batch, p_.slots);
+    batch = std::min(batch, p_.slots) - batch_each();
     const double without_prompts = finishing(batch, 0.0);
     const double each =
         (batch - batch_ + without_prompts) / (1.0 + without_prompts * speed_.prompt_s / step_s);
@@ -86,11 +86,13 @@ Served Engines::serve(double arrivals, double limit) {
     batch_ = held / (1.0 + finishing(1.0, started));
     if (batch_ > 1.0) {
         const double a = speed_.request_s;
-        const double b = speed_.fixed_s + (step_s - speed_.prompt_s * started) / p_.osl - held * a;
-        batch_ = (std::sqrt(b * b + 4.0 * a * held * speed_.fixed_s) - b) / (2.0 * a);
+        const double b =
+            fixed_s() + (step_s - batch_prompts_s() - speed_.prompt_s * started) / p_.osl - held * a;
+        batch_ = (std::sqrt(b * b + 4.0 * a * held * fixed_s()) - b) / (2.0 * a);
     }
     if (batch_ < empty_batch) batch_ = 0.0;
-    s.ttft_s += speed_.prompt_s + 1.5 * (speed_.fixed_s + speed_.request_s * batch_);
+    s.ttft_s += speed_.prompt_s + 1.5 * (fixed_s() + speed_.request_s * batch_);
+    if (batch_each() > 0.0) batch_tokens_ = mixed_totals(started, 1.0).decodes / (batch_ + batch_each());
     return s;
 }
 
@@ -122,6 +124,25 @@ PassTotals Engines::decode_totals(double started, double batch) const {
             .running = batch};
 }
 
+// Of an engine that has `share` times the mean of both kinds of requests.
+PassTotals Engines::mixed_totals(double started, double share) const {
+    const double batch = share * (batch_ + batch_each());
+    const double prompts_s =
+        std::min(share * (started * speed_.prompt_s + batch_prompts_s()), most_prompt_share * step_s);
+    const double decodes =
+        batch * (step_s - prompts_s) / (speed_.fixed_s + speed_.request_s * std::max(batch, 1.0));
+    const double passes = decodes / std::max(batch, 1.0);
+    const double context = std::lerp(p_.isl + p_.osl / 2.0, held_batch_.isl + held_batch_.osl / 2.0,
+                                     batch_each() / (batch_ + batch_each()));
+    return {.passes = passes,
+            .seconds = passes * speed_.fixed_s + decodes * speed_.request_s + prompts_s,
+            .requests = share * (started + held_batch_.started / std::max(working_, 1.0)),
+            .prompt_tokens = speed_.prompt_s > 0.0 ? prompts_s / speed_.prompt_s * p_.isl : 0.0,
+            .decodes = decodes,
+            .kv_tokens = decodes * context,
+            .running = batch};
+}
+
 PassTotals Engines::health_check_totals() const {
     const double decodes = role_ == Role::decode ? health_check_osl - 1.0 : 0.0;
     const double tokens = speed_.prompt_s > 0.0 ? health_check_isl : 0.0;
@@ -139,12 +160,13 @@ PassTotals Engines::health_check_totals() const {
 void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
     const double engines = std::max(working_, 1.0);
     const double started = served.started / engines;
+    const double batch = batch_ + batch_each();
     const double spare =
         p_.equal_batches
             ? 0.0
-            : std::max(0.0, role_ == Role::decode ? limit_ / std::max(batch_, empty_batch) - 1.0
+            : std::max(0.0, role_ == Role::decode ? limit_ / std::max(batch, empty_batch) - 1.0
                                                   : room(0.0) / std::max(served.started, 1e-9) - 1.0);
-    const bool idle = started <= 0.0 && batch_ <= 0.0;
+    const bool idle = started <= 0.0 && batch <= 0.0;
     double left = working_;
     double u = 0.0;
     double rounding = noise_.uniform();  // spreads the fractions of the queue over the engines
@@ -160,11 +182,12 @@ void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
             send(engine, health_check ? health_check_totals() : PassTotals{}, 0.0);
             continue;
         }
-        const double share = 1.0 + std::clamp(deviation(std::max(batch_, started), u), -spare, spare);
+        const double share = 1.0 + std::clamp(deviation(std::max(batch, started), u), -spare, spare);
         PassTotals t = role_ == Role::prefill ? prefill_totals(started * share)
+                       : batch_each() > 0.0   ? mixed_totals(started, share)
                                               : decode_totals(started * share, batch_ * share);
         // The gauge shows one moment, unless a limit holds the batch.
-        const double moment = std::min(std::sqrt(t.running), spare * batch_) * (2.0 * noise_.uniform() - 1.0);
+        const double moment = std::min(std::sqrt(t.running), spare * batch) * (2.0 * noise_.uniform() - 1.0);
         const double round_up = p_.equal_batches ? 0.5 : 0.999 * noise_.uniform();
         t.running = std::floor(std::max(0.0, t.running + moment) + 1e-6 + round_up);
         if (role_ == Role::decode) t.running = std::min(t.running, std::ceil(std::max(limit_, batch_)));

@@ -1,6 +1,7 @@
 // The replicas of one pool. Requests are a fluid that a router spreads evenly over the engines that work.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -19,6 +20,14 @@ struct Served {
     double slow_share = 0.0;  // of the requests, those on an engine that misses the ITL target
 };
 
+// The batch requests that the engines hold throughout a step, beside the others.
+struct BatchRequests {
+    double in_flight = 0.0;
+    double started = 0.0;  // of those, in this step
+    double isl = 0.0;
+    double osl = 0.0;
+};
+
 class Engines {
 public:
     // Events are appended to `out`, without a time.
@@ -30,6 +39,11 @@ public:
     Served serve(double arrivals, double limit);
     // Sends each engine's totals of that step, and adds its tokens to `itl`.
     void scrape(Served&, LatencyHistogram& itl, bool health_check);
+
+    // For the next steps. Only decode and aggregated engines run them.
+    void hold(const BatchRequests& requests) { held_batch_ = requests; }
+    // The tokens that each of them got in the last step.
+    [[nodiscard]] double batch_tokens() const { return batch_tokens_; }
 
     void set_queue(double requests) { queue_ = requests; }
     void set_target(std::int64_t target, double now_s);
@@ -73,6 +87,13 @@ private:
     [[nodiscard]] double finishing(double batch, double started) const;
     [[nodiscard]] PassTotals prefill_totals(double started) const;
     [[nodiscard]] PassTotals decode_totals(double started, double batch) const;
+    [[nodiscard]] PassTotals mixed_totals(double started, double share) const;
+    [[nodiscard]] double batch_each() const { return held_batch_.in_flight / std::max(working_, 1.0); }
+    // To the other requests, batch requests are a part of every pass, and their prompts shorten the step.
+    [[nodiscard]] double fixed_s() const { return speed_.fixed_s + speed_.request_s * batch_each(); }
+    [[nodiscard]] double batch_prompts_s() const {
+        return held_batch_.started / std::max(working_, 1.0) * speed_.prompt_s * held_batch_.isl / p_.isl;
+    }
     [[nodiscard]] PassTotals health_check_totals() const;
     void send(Engine&, const PassTotals&, double queued);
 
@@ -92,6 +113,8 @@ private:
     double batch_ = 0.0;    // of each
     double limit_ = 0.0;    // of that batch in the last step
     double queue_ = 0.0;    // of all together
+    BatchRequests held_batch_;
+    double batch_tokens_ = 0.0;
 };
 
 }  // namespace dynaplan::unattended

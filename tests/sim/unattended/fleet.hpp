@@ -36,6 +36,7 @@ public:
     [[nodiscard]] PoolCounts pool_targets() const;
     [[nodiscard]] const Engines& engines(const PoolConfig&) const;
 
+    void hold(const BatchRequests& requests) { engines_.decode.hold(requests); }
     [[nodiscard]] const RoleEngines& engines(Role role) const { return engines_[role]; }
     [[nodiscard]] const Requests& last_step() const { return requests_; }
     // Requests that wait at the gateway or in an engine's queue.

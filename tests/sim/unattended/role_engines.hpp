@@ -19,6 +19,9 @@ public:
     // Runs one step, and scrapes the engines.
     Served serve(double arrivals, double limit, LatencyHistogram& itl, bool health_check);
 
+    // The first pool runs them.
+    void hold(const BatchRequests& requests) { pools_.front().hold(requests); }
+
     void apply(std::optional<Replicas> sum, const PoolCounts&, double now_s);
     void reconcile(double now_s);
     void announce() const;

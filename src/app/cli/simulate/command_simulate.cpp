@@ -12,6 +12,7 @@
 
 #include "app/cli/commands.hpp"
 #include "app/cli/config_flags.hpp"
+#include "app/cli/simulate/backlog_flags.hpp"
 #include "app/cli/simulate/fleet_flags.hpp"
 #include "app/cli/simulate/simulate_json.hpp"
 #include "app/cli/simulate/simulate_setup.hpp"
@@ -26,6 +27,7 @@ namespace {
 struct Arguments {
     ConfigFlags flags;
     FleetFlags fleet;
+    BacklogFlags backlog;
     SimulationRequest request;
     std::vector<std::string> policies;
     RunOptions run;
@@ -103,6 +105,8 @@ int run(Arguments& a, const CLI::App& command) {
                                 exit_code::usage);
         a.run.against = *stated;
     }
+    if (const auto added = a.backlog.add_contestant(simulation->contestants); !added)
+        return tell_failure("simulate", added.error().message, exit_code::usage);
     tell_lines("", simulation->assumptions);
     tell_lines("warning: ", simulation->remarks.warnings);
     for (Contestant& c : simulation->contestants) c.setup.detailed = a.html.has_value();
@@ -176,6 +180,7 @@ void add_simulate_command(CLI::App& app, int& exit_code) {
                      "Judge against what you run today, such as fixed=6, hpa=70 or keda-vllm")
         ->type_name("BASELINE");
     a->fleet.add_to(*simulate);
+    a->backlog.add_to(*simulate);
     simulate->add_option("--seeds", a->run.seeds, "Runs per policy (default: 3)")
         ->check(CLI::Range(std::int64_t{1}, std::int64_t{1000}));
     simulate->add_option("--seed", a->run.seed, "First random seed; a seed always gives the same run")

@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include "app/cli/simulate/backlog_flags.hpp"
 #include "app/cli/simulate/simulate_costs.hpp"
 #include "app/cli/simulate/simulate_verdict.hpp"
 #include "app/config/config_value.hpp"
@@ -365,6 +366,15 @@ std::string summary_json(const Simulation& s, const RunOptions& options, const C
     for (const Comparison::Policy& p : comparison.policies) {
         out["rows"].push_back(row_of(p.name, p.outcomes));
         out["rows"].back()["policy"] = true;
+    }
+    if (const auto& job = s.contestants.back().setup.batch) {
+        const BacklogResult result = backlog_result(*job, comparison.policies.back());
+        out["rows"].back()["batch"] = {
+            {"requests", job->requests},
+            {"finished", result.finished},
+            {"output_tokens", result.output_tokens},
+            {"ended_s", result.ended ? ordered_json(result.ended->count()) : ordered_json{}}};
+        out["notes"].push_back(result.text);
     }
     if (!setup.fleet.pools.empty()) add_pool_costs(out, s, comparison);
     const bool at_budget = reached_budget(setup, comparison.policies.front().outcomes);

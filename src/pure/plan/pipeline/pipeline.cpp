@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "plan/pipeline/claims/deadline.hpp"
 #include "plan/pipeline/claims/last_load.hpp"
 #include "plan/pipeline/claims/load.hpp"
 #include "plan/pipeline/claims/schedule.hpp"
@@ -17,8 +18,8 @@ namespace {
 // A trial comes after the rules that have a cause, so that only what it adds to them is on trial.
 constexpr std::array claim_rules{
     ClaimRule{load_claim},      ClaimRule{stuck_engines_claim}, ClaimRule{traffic_claim},
-    ClaimRule{last_load_claim}, ClaimRule{schedule_claim},      ClaimRule{trial_claim},
-    ClaimRule{wake_claim},
+    ClaimRule{last_load_claim}, ClaimRule{schedule_claim},      ClaimRule{deadline_claim},
+    ClaimRule{trial_claim},     ClaimRule{wake_claim},
 };
 
 }  // namespace
@@ -35,8 +36,10 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
     const PerRole<Limited> limited = for_roles([&](Role r) {
         return limit_role(held[r], recommended[r].at_once, can_wake(facts[r].tick), facts[r], config_);
     });
+    const PerRole<Limited> drained = for_roles(
+        [&](Role r) { return config_.advisory ? limited[r] : batch_.await_drain(limited[r], facts[r]); });
     const PerRole<Limited> bounded =
-        for_roles([&](Role r) { return bound_growth(limited[r], recommended[r].scheduled, facts[r]); });
+        for_roles([&](Role r) { return bound_growth(drained[r], recommended[r].scheduled, facts[r]); });
     const PerRole<Allocated> allocated = allocate({facts, recommended, held, bounded}, in, plans);
     const PerRole<Safe> safe = keep_serving(facts, allocated, in);
     const PerRole<Decided> decided =
@@ -44,6 +47,7 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
 
     const TickStages stages{facts, recommended, stabilized, held, allocated, decided};
     explain(stages, scheduled, in, plans, result);
+    result.batch = grant_leases(stages, bounded);
     learn(stages, scheduled, result.measured);
     return result;
 }

@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "plan/pipeline/batch/batch_stage.hpp"
 #include "plan/pipeline/decide/breach_watch.hpp"
 #include "plan/pipeline/decide/capacity.hpp"
 #include "plan/pipeline/decide/tune.hpp"
@@ -54,6 +55,10 @@ public:
     void observe_traffic(const Reading<Traffic>&, Seconds window) override;
     void observe_latency(const LatencyObserved&, TimePoint now) override;
     bool observe_unserved(const UnservedObserved&, TimePoint now) override;
+    void observe_batch(const BatchReported& report, TimePoint now) override { batch_.take(report, now); }
+    [[nodiscard]] std::optional<std::int64_t> lease_of(std::string_view name) const override {
+        return batch_.lease_of(name);
+    }
     void resume() override;
     [[nodiscard]] bool in_breach(Role role, const EngineObservation& report, TimePoint) const override {
         return config_.enable_load_scaling && state(role).meter.in_breach(report.engine);
@@ -160,6 +165,12 @@ private:
     void update_survey(const PerRole<Facts>&);
     void follow_pools(const RoleStages&);
 
+    // Batch work.
+    [[nodiscard]] Pricing batch_pricing() const;
+    void leave_out_batch_work(PerRole<Work>&, const TickInput&);
+    [[nodiscard]] Reading<Traffic> without_batch_work(const Reading<Traffic>&);
+    [[nodiscard]] BatchResult grant_leases(const TickStages&, const PerRole<Limited>& wished);
+
     void leave_out_of_patterns(TimePoint from, TimePoint until, TimePoint now);
     void end_left_out_period(TimePoint now);
     [[nodiscard]] std::optional<Seconds> left_out_for(TimePoint now) const;
@@ -183,6 +194,7 @@ private:
     LatencyAudit itl_audit_;
     Evidence evidence_;
     GrowthCheck growth_;
+    BatchStage batch_;
     std::optional<Absence> absence_;
     std::optional<TimePoint> empty_at_;       // the last tick at which a role had no ready replica
     std::optional<TimePoint> stalled_since_;  // requests go unserved, and ready engines get none
@@ -209,7 +221,7 @@ void Pipeline::archive(PolicySection section, Archive& a) {
             a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
               acknowledged_after_, ttft_audit_, itl_audit_);
             return a.added(evidence_, gone, empty_at_, calm_s_, unseen_ttft_s_, growth_, stalled_since_,
-                           absence_, source_awaited_s_, left_out_);
+                           absence_, source_awaited_s_, left_out_, batch_);
     }
 }
 

@@ -30,11 +30,12 @@ std::optional<Replicas> needed_for_demand(const Measurement& m) {
 }
 
 // Adds what the trials have found: the limit per replica, and whether the breach is a baseline.
-Facts facts_of(Measurement measured, const Misses& misses, Growth growth, std::optional<Replicas> last_need) {
+Facts facts_of(Measurement measured, const Misses& misses, Growth growth, std::optional<Replicas> last_need,
+               DeadlineNeed deadline) {
     measured.capacity.usable_share = growth.usable_share;
     if (growth.breach_is_baseline) measured.breach = measured.tick.fleet.breach = false;
     const std::optional<Replicas> needed = needed_for_demand(measured);
-    return {std::move(measured), misses, std::move(growth), needed, last_need};
+    return {std::move(measured), misses, std::move(growth), needed, last_need, deadline};
 }
 
 }  // namespace
@@ -46,10 +47,16 @@ PerRole<Facts> Pipeline::find_facts(const ScheduledTick& scheduled, const TickIn
     PerRole<Measurement> measured =
         for_roles([&](Role role) { return estimate(std::move(reports[role]), in); });
     const PerRole<std::optional<Replicas>> last_needs = follow_last_load(measured, interval, in);
-    const PerRole<Misses> misses = find_misses(measured);
+    const PerRole<Misses> all_misses = find_misses(measured);
+    // Misses beside batch work end the leases, and neither start a trial nor widen the margin.
+    const PerRole<Misses> misses = for_roles([&](Role role) {
+        const bool blamed = batch_.takes_blame(growth_.above_baseline(all_misses[role]), measured[role]);
+        return blamed ? Misses{} : all_misses[role];
+    });
     PerRole<Growth> growth = check_growth(measured, misses, interval);
     return for_roles([&](Role role) {
-        return facts_of(std::move(measured[role]), misses[role], std::move(growth[role]), last_needs[role]);
+        return facts_of(std::move(measured[role]), misses[role], std::move(growth[role]), last_needs[role],
+                        batch_.deadline_need(role));
     });
 }
 
@@ -89,6 +96,7 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Repo
         if (whole) await_source(elapsed);
         const bool stalled = work[roles_.front()].passes <= 0.0 && requested(in) && empty_at_ < measured_at_;
         stalled_since_ = stalled ? std::optional{stalled_since_.value_or(in.now)} : std::nullopt;
+        leave_out_batch_work(work, in);
     }
     double upstream_requests = 0.0;
     const double released =
@@ -186,7 +194,7 @@ void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
     if (config_.enable_throughput_scaling ? !scheduled.run_throughput : in.now - *window_at_ < interval)
         return;
     *window_at_ += interval * std::floor((in.now - *window_at_) / interval);
-    const Reading<Traffic> reading = in.traffic.value_or(Reading<Traffic>::unknown());
+    const Reading<Traffic> reading = without_batch_work(in.traffic.value_or(Reading<Traffic>::unknown()));
     if (scheduled.run_throughput) observe_traffic(reading, interval);
     // A profile counts the GPUs of the engine, which exclude those of sidecars.
     PerRole<TrafficAdvisor::RoleInput> inputs;

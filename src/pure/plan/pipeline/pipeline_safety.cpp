@@ -52,7 +52,11 @@ Limited Pipeline::bound_growth(Limited limited, std::optional<Replicas> schedule
                      static_cast<double>(
                          std::max(demand.traffic.floor, facts.last_need).value_or(Replicas{0}).count()));
         if (!growth_.warmed_up()) role.bound = {};
-        role.bound.observe(tick.now, need, tick.ready, recent.tokens_per_s[tick.role]);
+        // Replicas for a backlog prove nothing about the load.
+        const bool for_batch = facts.deadline.replicas > Replicas{0};
+        const Replicas ready =
+            for_batch ? std::min(tick.ready, facts.needed.value_or(tick.ready)) : tick.ready;
+        role.bound.observe(tick.now, need, ready, recent.tokens_per_s[tick.role]);
     }
     const std::optional<Replicas> bound = role.bound.most();
     if (!bound) return limited;

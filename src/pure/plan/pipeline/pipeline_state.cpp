@@ -81,6 +81,7 @@ void Pipeline::resume() {
     source_awaited_s_ = 0.0;
     evidence_.resume();
     growth_.resume();
+    batch_.resume();
     for (const Role role : roles_) {
         state(role).meter.resume();
 

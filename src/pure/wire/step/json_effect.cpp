@@ -228,6 +228,26 @@ void json_fields(auto& field, Is<MeasuredOutcomes> auto& m) {
     field("rejected_rps", m.rejected_rps, FieldRule::if_set);
 }
 
+void json_fields(auto& field, Is<DispatcherResult> auto& d) {
+    field("name", d.name, FieldRule::required);
+    field("in_flight", d.in_flight);
+    field("granted", d.granted);
+    field("limit", d.limit);
+    field("fault", d.fault, FieldRule::if_set);
+    field("backlog", d.backlog, FieldRule::if_set);
+    if (reading<decltype(field)> || d.deadline_in) field("deadline_in_s", d.deadline_in, FieldRule::any_sign);
+    field("ends_in_s", d.ends_in, FieldRule::if_set);
+    field("late", d.late, FieldRule::if_set);
+}
+
+void json_fields(auto& field, Is<BatchResult> auto& b) {
+    field("state", b.state, FieldRule::required);
+    field("spare", b.spare);
+    field("tokens_per_s", b.tokens_per_s);
+    field("load", b.load);
+    field("dispatchers", b.dispatchers);
+}
+
 void json_fields(auto& field, Is<DiagnosticsReport> auto& e) {
     auto& d = e.diagnostics;
     field("estimated_ttft_ms", d.estimated_ttft);
@@ -263,6 +283,8 @@ void json_fields(auto& field, Is<DiagnosticsReport> auto& e) {
     field("ttft_over_estimate", e.ttft_over_estimate, FieldRule::if_set);
     field("itl_over_estimate", e.itl_over_estimate, FieldRule::if_set);
     field("measured", e.measured, FieldRule::if_set);
+    // The journal of a model without dispatchers does not grow by this.
+    if (reading<decltype(field)> || (e.batch && !e.batch->dispatchers.empty())) field("batch", e.batch);
     field("why", e.why);
     field("holds", e.holds);
     field("ran_load", e.ran_load);
@@ -337,6 +359,7 @@ void append_why_json(std::string& out, const Why& why) { FieldWriter{out}.write(
 void append_role_why_json(std::string& out, const RoleWhy& why) { FieldWriter{out}.write(why); }
 void append_stages_json(std::string& out, const Stages& stages) { FieldWriter{out}.write(stages); }
 void append_measured_json(std::string& out, const MeasuredOutcomes& m) { FieldWriter{out}.write(m); }
+void append_batch_json(std::string& out, const BatchResult& batch) { FieldWriter{out}.write(batch); }
 void append_holds_json(std::string& out, const std::vector<Hold>& holds) { FieldWriter{out}.write(holds); }
 
 EffectLineReader::EffectLineReader() : parser_{std::make_unique<DomParser>()} {}

@@ -37,6 +37,7 @@ void append_why_json(std::string& out, const Why&);
 void append_role_why_json(std::string& out, const RoleWhy&);
 void append_stages_json(std::string& out, const Stages&);
 void append_measured_json(std::string& out, const MeasuredOutcomes&);
+void append_batch_json(std::string& out, const BatchResult&);
 void append_holds_json(std::string& out, const std::vector<Hold>&);
 
 }  // namespace dynaplan::wire

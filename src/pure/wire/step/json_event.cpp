@@ -345,6 +345,23 @@ void json_fields(auto& field, Is<LoadForgotten> auto& e) {
     }
 }
 
+void json_fields(auto& field, Is<BatchReported> auto& e) {
+    field("dispatcher", e.dispatcher, FieldRule::required);
+    field("in_flight", e.in_flight, FieldRule::required);
+    field("isl", e.isl, FieldRule::if_set);
+    field("osl", e.osl, FieldRule::if_set);
+    field("backlog", e.backlog, FieldRule::if_set);
+    if (reading<decltype(field)> || e.deadline_in) field("deadline_in_s", e.deadline_in, FieldRule::any_sign);
+    if constexpr (reading<decltype(field)>) {
+        constexpr Seconds year{366.0 * 86'400.0};
+        if (e.dispatcher.empty() || e.dispatcher.size() > BatchReported::max_name_bytes)
+            field.fail("dispatcher", "must have 1 to 128 bytes");
+        if (e.deadline_in && !e.backlog) field.fail("deadline_in_s", "needs a backlog");
+        if (e.deadline_in && std::chrono::abs(*e.deadline_in) > year)
+            field.fail("deadline_in_s", "must be within a year; give seconds from now, not a Unix time");
+    }
+}
+
 void json_fields(auto& field, Is<ScheduleSet> auto& e) {
     field("clock_offset_s", e.clock_offset, FieldRule::any_sign);
     if constexpr (reading<decltype(field)>) {
@@ -380,6 +397,7 @@ constexpr std::array event_forms{
     EventForm::of<UnservedObserved>("unserved"),
     EventForm::of<ReplicaLimits>("limits"),
     EventForm::of<LoadForgotten>("forget"),
+    EventForm::of<BatchReported>("batch"),
 };
 static_assert(event_forms.size() == std::variant_size_v<EventBody>);
 
@@ -438,6 +456,18 @@ Result<StepLine> StepLineParser::parse(std::string_view line, Event& out) {
         if (!read) result.fpm_refused = read.error();
     }
     return result;
+}
+
+Result<BatchReported> read_batch_report(std::string_view body) {
+    DomParser parser;
+    simdjson::dom::object object;
+    if (parser.parse(body).get(object) != simdjson::SUCCESS)
+        return failure(R"(expected a JSON object, such as {"dispatcher": "nightly", "in_flight": 0})");
+    FieldReader field{object, "lease"};
+    BatchReported report;
+    json_fields(field, report);
+    if (std::string problem = field.finish(); !problem.empty()) return failure(std::move(problem));
+    return report;
 }
 
 void append_event_json(std::string& out, const Event& event) {

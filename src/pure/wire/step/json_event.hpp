@@ -48,6 +48,9 @@ private:
     std::unique_ptr<DomParser> parser_;
 };
 
+// The fields of a `batch` event without `t` and `event`, as a dispatcher sends them.
+[[nodiscard]] Result<BatchReported> read_batch_report(std::string_view body);
+
 // Appends the event as one line, without newline, keys in the order of proto/step.md. Reading it back gives
 // the same event, to the last bit of each double, for every event that may reach the core: its numbers
 // finite, its texts valid UTF-8, and the duration of a known Traffic equal to the window. A known Traffic of

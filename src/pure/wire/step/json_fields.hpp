@@ -197,7 +197,8 @@ private:
                                       DecisionState::superseded, Series::osl,
                                       DemandBasis::bursts,       AttainmentSource::unknown,
                                       Symptom::traffic_count,    PoolReason::too_slow,
-                                      SafetyLimit::growth,       ForecastKind::last_week};
+                                      SafetyLimit::growth,       ForecastKind::last_week,
+                                      SpareState::full,          DispatcherFault::overstates};
             std::array<std::string_view, static_cast<std::size_t>(std::get<T>(last)) + 1> names;
             for (std::size_t i = 0; i < names.size(); ++i) names[i] = to_string(static_cast<T>(i));
             const auto index = choice(f, names);

@@ -105,6 +105,10 @@ ReasonText reason_text(Reason reason) {
         case last_load_applied:
             return {"the model lost most of its replicas, and its last measured load needs this count",
                     "the new replicas have measured the load"};
+        case batch_deadline:
+            return {"a batch backlog needs this count to meet its deadline", "the backlog is done"};
+        case batch_draining:
+            return {"batch requests still run, and fewer replicas could not carry them", "they have ended"};
         case step_capped: return {"the step size is limited", "the next step is due"};
         case budget_capped: return {"the GPU budget is exhausted", bounds};
         case sla_unreachable: return {"more replicas cannot meet the target", "an idle replica meets it"};

@@ -97,6 +97,7 @@ inline bool same(const LatencyObserved& a, const LatencyObserved& b) { return a 
 inline bool same(const UnservedObserved& a, const UnservedObserved& b) { return a == b; }
 inline bool same(const ReplicaLimits& a, const ReplicaLimits& b) { return a == b; }
 inline bool same(const LoadForgotten& a, const LoadForgotten& b) { return a == b; }
+inline bool same(const BatchReported& a, const BatchReported& b) { return a == b; }
 inline bool same(const ScheduleSet& a, const ScheduleSet& b) { return a == b; }
 inline bool same(const SeriesStudied& a, const SeriesStudied& b) { return a.series == b.series; }
 

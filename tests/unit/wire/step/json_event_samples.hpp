@@ -77,6 +77,8 @@ inline std::vector<Event> sample_events() {
         DiscoveryChanged{false},
         ReplicaLimits{{Replicas{0}, Replicas{4}}, {{"spot", Replicas{2}}}},
         LoadForgotten{},
+        BatchReported{"nightly"},
+        BatchReported{"a \"b\"", 12, 2000.5, 300.0, 40'000, Seconds{-7.5}},
         LoadForgotten{at_seconds(60.0), at_seconds(7200.5)},
         ForecastWarmed{},
         ForecastWarmed{{traffic, quiet}},

@@ -35,8 +35,8 @@ Needs needs_of(const Facts& facts, const Recommendation& recommended) {
     Replicas present = std::min(*facts.load_needs.present, tick.ready + std::max(tick.ready, Replicas{2}));
     Replicas forecast = *facts.load_needs.forecast;
     // A role without a replica stops the other one too.
-    present =
-        std::max({present, recommended.scheduled.value_or(present), Replicas{demand.traffic.idle ? 0 : 1}});
+    present = std::max({present, recommended.scheduled.value_or(present), facts.deadline.urgent,
+                        Replicas{demand.traffic.idle ? 0 : 1}});
     // While the replicas have room, the last load is only expected to return.
     Replicas& tier = facts.has_room() && !demand.filling ? forecast : present;
     tier = std::max(tier, facts.last_need.value_or(tier));

@@ -35,12 +35,23 @@ struct Measurement : Reports {
     }
 };
 
+// The replicas that finish the backlogs of batch work in time, beside the load.
+struct DeadlineNeed {
+    Replicas replicas{};
+    Replicas urgent{};  // of those, the ones that it takes if no time is left over
+    template <class Archive>
+    void archive(Archive& a) {
+        a(replicas, urgent);
+    }
+};
+
 // The same with what trials have found. A breach that replicas did not cure is no breach here.
 struct Facts : Measurement {
     Misses misses;  // of `work`, that more replicas might prevent
     Growth growth;
     std::optional<Replicas> needed;     // for the demand alone; empty if it is unknown
     std::optional<Replicas> last_need;  // of the last load, while too few replicas serve to measure it
+    DeadlineNeed deadline{};
 };
 
 }  // namespace dynaplan::plan::pipeline

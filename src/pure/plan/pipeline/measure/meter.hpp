@@ -67,6 +67,8 @@ public:
     // The model's times are multiplied by this.
     [[nodiscard]] double slowdown_of_pool(std::optional<EngineIndex>) const;
     void resume();
+    // Someone is known to regulate the requests in flight, so their number tells nothing about the clients.
+    void forget_in_flight() { in_flight_ = {}; }
     void cap_batches(double sequences);
     void set_card(const Capabilities&);
     // Returns the factor by which the new targets change the load of the same work.

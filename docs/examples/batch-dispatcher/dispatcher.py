@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""Runs a file in OpenAI's batch format within a lease from Dynaplan. Run it again to resume."""
+
+import argparse
+import collections
+import datetime
+import http.client
+import json
+import os
+import pathlib
+import queue
+import statistics
+import sys
+import threading
+import time
+import urllib.error
+import urllib.request
+from typing import Any
+
+Json = dict[str, Any]
+ATTEMPTS = 5
+
+
+def post(url: str, body: Json, key: str | None, timeout_s: float) -> tuple[int, Json]:
+    """The status is 0 if there was no answer."""
+    headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {key}"} if key else {})
+    try:
+        with urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=timeout_s) as answer:
+            return answer.status, json.load(answer)
+    except urllib.error.HTTPError as error:
+        return error.code, {"error": error.read().decode(errors="replace")}
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        return 0, {"error": str(error)}
+
+
+def requests_left(source: pathlib.Path, output: pathlib.Path) -> list[Json]:
+    requests: dict[str, Json] = {}
+    for number, line in enumerate(source.read_bytes().splitlines(), 1):
+        try:
+            if line.strip():
+                request = json.loads(line)
+                if request["custom_id"] in requests or request["url"][0] != "/" or not request["body"].keys():
+                    raise ValueError("the custom_id is repeated, the url is no path, or the body is empty")
+                requests[request["custom_id"]] = request
+        except (ValueError, LookupError, TypeError, AttributeError) as error:
+            sys.exit(f"{source}:{number}: expected a JSON object with custom_id, url and body: {error}")
+    with output.open("a+b") as file:
+        *whole, torn = output.read_bytes().split(b"\n")
+        done = {json.loads(line)["custom_id"] for line in whole}
+        file.truncate(file.tell() - len(torn))  # a crash can leave a part of a line
+    return [request for name, request in requests.items() if name not in done]
+
+
+def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
+    """Returns the number of requests that failed."""
+    answers: queue.Queue[tuple[Json, int, Json]] = queue.Queue()
+    lengths: collections.deque[tuple[int, int]] = collections.deque(maxlen=500)
+    attempts: collections.Counter[str] = collections.Counter()
+    in_flight, failed, limit, valid_until, renew_at, said = 0, 0, 0, 0.0, 0.0, {}
+
+    def send(request: Json) -> None:
+        time.sleep(2 ** attempts[request["custom_id"]] - 1)
+        body = request["body"] | {"stream": False}
+        answers.put((request, *post(args.endpoint + request["url"], body, os.environ.get("OPENAI_API_KEY"), 3600)))
+
+    def renew() -> tuple[int, Json]:
+        report: Json = {"dispatcher": args.name, "in_flight": in_flight, "backlog": len(waiting)}
+        if lengths:
+            report["isl"], report["osl"] = map(statistics.fmean, zip(*lengths))
+        if args.deadline:
+            report["deadline_in_s"] = args.deadline.timestamp() - time.time()
+        return post(f"{args.planner}/v1/batch/lease", report, os.environ.get("DYNAPLAN_TOKEN"), 2)
+
+    while waiting or in_flight:
+        if (now := time.monotonic()) >= renew_at:
+            (status, lease), renew_at = renew(), now + 1
+            if status in (401, 422):
+                sys.exit(f"the planner refuses a lease: {lease['error']}")
+            if status == 200:
+                limit, valid_until = min(lease["limit"], args.max_in_flight), now + lease["valid_for_s"]
+            for text in lease.get("warnings", [f"no lease: {lease.get('error')}"]):
+                if said.get(text[:30], 0.0) <= now:
+                    print(text, file=sys.stderr)
+                    said[text[:30]] = now + 60
+        while waiting and in_flight < limit and time.monotonic() < valid_until:
+            threading.Thread(target=send, args=[waiting.popleft()], daemon=True).start()
+            in_flight += 1
+        try:
+            request, status, body = answers.get(timeout=max(0.0, renew_at - time.monotonic()))
+        except queue.Empty:
+            continue
+        in_flight -= 1
+        attempts[request["custom_id"]] += 1
+        if status in (0, 408, 429, 502, 503, 504):
+            if attempts[request["custom_id"]] == ATTEMPTS:
+                sys.exit(f"{args.endpoint} does not serve: {body['error']}; run this again to resume")
+            waiting.appendleft(request)
+            continue
+        failed += status != 200
+        if usage := body.get("usage"):
+            cached = (usage.get("prompt_tokens_details") or {}).get("cached_tokens") or 0
+            lengths.append((usage["prompt_tokens"] - cached, usage.get("completion_tokens") or 1))
+        with args.output.open("a") as file:
+            print(json.dumps({"custom_id": request["custom_id"], "response": {"status_code": status, "body": body}, "error": None}), file=file)
+    renew()
+    return failed
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("input", type=pathlib.Path)
+    parser.add_argument("output", type=pathlib.Path)
+    parser.add_argument("--endpoint", required=True, help="the model's address, without /v1")
+    parser.add_argument("--planner", required=True, help="Dynaplan's address, with /deployments/NAME if it has several models")
+    parser.add_argument("--name", default="batch", help="differs for each dispatcher that runs at the same time")
+    parser.add_argument("--deadline", type=datetime.datetime.fromisoformat, help="such as 2027-03-08T06:00+01:00")
+    parser.add_argument("--max-in-flight", type=int, default=512)
+    arguments = parser.parse_args()
+    left = collections.deque(requests_left(arguments.input, arguments.output))
+    count, failures = len(left), dispatch(arguments, left)
+    print(f"{count} requests done, {failures} of them with an error")
+    sys.exit(1 if failures else 0)

@@ -1,0 +1,64 @@
+#include "app/cli/simulate/backlog_flags.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include "core/algorithm_choice.hpp"
+#include "wire/step/figures.hpp"
+
+namespace dynaplan::app {
+
+void BacklogFlags::add_to(CLI::App& simulate) {
+    constexpr const char* group = "Advanced options";
+    CLI::Option* backlog =
+        simulate
+            .add_option("--backlog", requests, "Also run these many batch requests in the spare capacity")
+            ->check(CLI::Range(std::int64_t{1}, std::int64_t{1'000'000'000'000}))
+            ->group(group);
+    const auto add = [&](const char* name, auto& value, const char* help, double most) {
+        simulate.add_option(name, value, help)->check(CLI::Range(1.0, most))->needs(backlog)->group(group);
+    };
+    add("--backlog-isl", isl, "Their mean input tokens (default: 2000)", 1e6);
+    add("--backlog-osl", osl, "Their mean output tokens (default: 500)", 1e5);
+    add("--deadline", deadline_s, "Seconds from the start by which they must be done", 3e7);
+}
+
+Result<void> BacklogFlags::add_contestant(std::vector<Contestant>& contestants) const {
+    constexpr double spread = 0.5;  // as for the requests of a shape
+    if (!requests) return {};
+    Contestant with = contestants.front();
+    const PlannerConfig& config = with.setup.planner;
+    if (!uses_pipeline(config) || !config.enable_load_scaling || config.mode == Mode::prefill)
+        return failure("--backlog: needs the default policy with load scaling, and engines that decode");
+    with.name += " with backlog";
+    with.setup.batch = {*requests, {isl, spread}, {osl, spread}};
+    if (deadline_s) with.setup.batch->deadline = Seconds{*deadline_s};
+    contestants.push_back(std::move(with));
+    return {};
+}
+
+BacklogResult backlog_result(const trial::BatchJob& job, const Comparison::Policy& policy) {
+    BacklogResult out{.ended = Seconds{0.0}};
+    const auto seeds = static_cast<double>(policy.outcomes.size());
+    for (const trial::Outcome& outcome : policy.outcomes) {
+        const trial::BatchOutcome batch = outcome.batch.value_or(trial::BatchOutcome{});
+        out.finished += static_cast<double>(batch.finished) / seeds;
+        out.output_tokens += static_cast<double>(batch.output_tokens) / seeds;
+        out.ended = out.ended && batch.ended ? std::max(out.ended, batch.ended) : std::nullopt;
+    }
+    out.text = fmt::format("{} finished {:.0f} of {} batch requests of {:g} input and {:g} output tokens",
+                           policy.name, out.finished, job.requests, job.isl.mean, job.osl.mean);
+    if (out.ended) out.text += " within " + wire::rounded_time(*out.ended);
+    if (job.deadline && out.ended) {
+        out.text += *out.ended <= *job.deadline ? ", in time" : ", after the deadline";
+    } else if (job.deadline) {
+        const bool due = *job.deadline <= policy.outcomes.front().card.length;
+        out.text += due ? ", and missed the deadline" : "; the deadline is after the end of the run";
+    }
+    out.text += ". Its attainment leaves them out.";
+    return out;
+}
+
+}  // namespace dynaplan::app

@@ -1,0 +1,91 @@
+#include "plan/pipeline/batch/dispatcher.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double most_in_flight = 1e9;
+constexpr Seconds distrust_time{3600.0};
+constexpr double rate_window_s = 600.0;
+
+// After a limit has fallen, the requests above it have this long to end. Few take four times their mean.
+Seconds grace_for(double request_s) {
+    constexpr double long_request_factor = 4.0;
+    constexpr double longest_s = 1800.0;
+    return 2.0 * BatchReported::lease_time + Seconds{std::min(long_request_factor * request_s, longest_s)};
+}
+
+}  // namespace
+
+void Dispatcher::report(const BatchReported& e, TimePoint now) {
+    const double before = granted_at(now);
+    const double count = std::min(static_cast<double>(e.in_flight), most_in_flight);
+    excess = std::max(0.0, excess - std::max(0.0, static_cast<double>(in_flight) - count));
+    const double within = std::max(0.0, count - excess);
+    const auto allowed = static_cast<double>(told);
+    if (within <= allowed) {
+        granted = within;
+        within_at = now;
+    } else if (now - within_at < grace_for(request_s)) {
+        granted = std::min(within, std::max(allowed, granted));
+    } else {
+        granted = allowed;
+        excess = count - allowed;
+    }
+    // A dispatcher fills a higher limit at once, while its requests end one by one.
+    if (!expired(now)) held_s += (now - counted_at).count() * std::max(granted, (before + granted) / 2.0);
+    counted_at = reported_at = now;
+    told = limit;
+    in_flight = std::llround(count);
+    isl = e.isl;
+    osl = e.osl;
+    backlog = e.backlog;
+    deadline = e.deadline_in ? std::optional{now + *e.deadline_in} : std::nullopt;
+}
+
+Dispatcher::Held Dispatcher::close(TimePoint now) {
+    const double present = granted_at(now);
+    held_s += (now - std::exchange(counted_at, now)).count() * present;
+    return {std::exchange(held_s, 0.0), present - std::exchange(closed_granted, present)};
+}
+
+void Dispatcher::measure(double requests, double seconds_each, double elapsed_s) {
+    constexpr double full_share = 0.9;  // of a limit; the rest are between two requests
+    request_s = seconds_each;
+    measured_s = std::min(rate_window_s, measured_s + elapsed_s);
+    if (measured_s > 0.0) rps += (requests - rps * elapsed_s) / std::max(measured_s, elapsed_s);
+    unused_s = granted >= full_share * static_cast<double>(told) ? 0.0 : unused_s + elapsed_s;
+}
+
+bool Dispatcher::uses_lease() const { return unused_s < rate_window_s / 2.0; }
+
+void Dispatcher::distrust(TimePoint now) {
+    distrusted_until = now + distrust_time;
+    granted = closed_granted = 0.0;
+    limit = told = 0;
+}
+
+DispatcherResult Dispatcher::result(TimePoint now) const {
+    // A few long requests outstay any limit.
+    constexpr double tolerated_share = 0.1;
+    constexpr double tolerated_requests = 2.0;
+    const auto count = static_cast<double>(in_flight);
+    const bool over = count - granted > std::max(tolerated_requests, tolerated_share * count);
+    DispatcherResult out{.name = name,
+                         .in_flight = in_flight,
+                         .granted = std::llround(granted_at(now)),
+                         .limit = limit,
+                         .backlog = backlog};
+    if (over) out.fault = DispatcherFault::over_lease;
+    if (!trusted(now)) out.fault = DispatcherFault::overstates;
+    if (expired(now) && (in_flight > 0 || backlog > 0)) out.fault = DispatcherFault::expired;
+    if (deadline) out.deadline_in = *deadline - now;
+    out.late = deadline && *deadline <= now && backlog > 0;
+    return out;
+}
+
+}  // namespace dynaplan::plan::pipeline

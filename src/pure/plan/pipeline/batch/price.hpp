@@ -1,0 +1,44 @@
+// What a batch request takes from each role. The pass-time model compares it with the recent requests,
+// whose cost is measured.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "plan/pipeline/measure/meter.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+struct Pricing {
+    std::span<const Role> roles;  // prefill first
+    PerRole<const Meter*> meters;
+    double tokens_per_pass = 1.0;
+    double hit_rate = 0.0;
+};
+
+// What the decode engines did lately.
+struct RecentPasses {
+    double seconds = 0.0;  // of one pass
+    double context = 0.0;  // KV tokens of one request
+    template <class Archive>
+    void archive(Archive& a) {
+        a(seconds, context);
+    }
+};
+
+struct RequestPrice {
+    PerRole<double> work;         // engine-seconds
+    PerRole<double> prompt_work;  // the part of that for its prompt
+    PerRole<double> place;        // the load of keeping one such request in flight while the engines are full
+    double seconds = 0.0;         // that it lasts at the present speed,
+    double decode_s = 0.0;        // and after its first token
+    double prompt_s = 0.0;        // on an idle engine
+    double tokens = 0.0;          // of output
+};
+
+// Empty until every role has served requests, and without a role that decodes. A length that is not given is
+// that of the recent requests.
+[[nodiscard]] std::optional<RequestPrice> price_of(std::optional<double> isl, std::optional<double> osl,
+                                                   const RecentPasses&, const Pricing&);
+
+}  // namespace dynaplan::plan::pipeline

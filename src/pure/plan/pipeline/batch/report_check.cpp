@@ -1,0 +1,56 @@
+#include "plan/pipeline/batch/report_check.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr double doubt_time_s = 600.0;  // a usual scale-down window, in which the load is measured anew
+
+}  // namespace
+
+bool ReportCheck::measure(const ReportedWork& work) {
+    last_ = work;
+    doubt_s_ = std::max(0.0, doubt_s_ - work.elapsed_s);
+    if (!exceeds_engines() && !stays_in_pause()) return false;
+    impossible_s_ = 0.0;
+    before_pause_.reset();
+    doubt_s_ = doubt_time_s;
+    return true;
+}
+
+// Whether the end of the granted work would show in the load.
+bool ReportCheck::is_telling() const {
+    constexpr double telling_share = 0.3;  // of the load, and of one engine; less is lost in the noise
+    return last_.granted_load > telling_share * std::max(1.0, last_.load);
+}
+
+void ReportCheck::follow_leases(bool open, bool for_scale_down) {
+    if (open) before_pause_.reset();
+    if (for_scale_down && !before_pause_ && is_telling()) before_pause_ = last_;
+}
+
+// Dispatchers cannot have more requests in flight than the engines run.
+bool ReportCheck::exceeds_engines() {
+    constexpr double error_factor = 1.3;  // requests also wait, and travel
+    constexpr double error_requests = 2.0;
+    constexpr double proof_s = 20.0;
+    const bool impossible = last_.granted_requests > error_factor * last_.requests + error_requests;
+    impossible_s_ = impossible ? impossible_s_ + last_.elapsed_s : 0.0;
+    return impossible_s_ >= proof_s;
+}
+
+// When their requests end, the engines must have less to do. Once, a burst can hide that.
+bool ReportCheck::stays_in_pause() {
+    constexpr double ended_share = 0.7;  // of the granted work
+    constexpr double seen_share = 0.25;  // of the work that has ended
+    constexpr std::int64_t proof_pauses = 2;
+    if (!before_pause_) return false;
+    const double ended = before_pause_->granted_load - last_.granted_load;
+    if (ended < ended_share * before_pause_->granted_load) return false;
+    failed_pauses_ = before_pause_->load - last_.load < seen_share * ended ? failed_pauses_ + 1 : 0;
+    if (failed_pauses_ > 0) doubt_s_ = doubt_time_s;
+    before_pause_.reset();
+    return failed_pauses_ >= proof_pauses;
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+"""Leases on a running planner, and the batch guide. Usage: batch_program_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
+
+import json
+import re
+import shlex
+import subprocess
+import sys
+
+from live_programs import BOUND_S, until
+from operate_case import DYNAPLAN, ROOT, OperateCase, run_cases
+
+from fake_router import FakeRouter
+
+EXAMPLE = ROOT.resolve() / "docs/examples/batch-dispatcher"
+SHOWN = re.findall(r"^```sh\n(.*?)\n```", (ROOT / "docs/guides/batch.md").read_text().replace("\\\n", ""), re.M | re.S)
+LEASE = "/v1/batch/lease"
+
+
+def line_of(number: int) -> str:
+    return json.dumps({"custom_id": f"r{number}", "url": "/v1/completions", "body": {"prompt": "a", "user": f"u{number}"}}) + "\n"
+
+
+class Batch(OperateCase):
+    def test_the_guide_and_a_dispatcher_that_crashes(self) -> None:
+        simulate, dispatch, status, curl = SHOWN
+        shown = subprocess.run([DYNAPLAN, *shlex.split(simulate)[1:], "--seeds", "1", "--minutes", "5"],
+                               capture_output=True, text=True, check=True).stdout
+        self.assertRegex(shown, r"with backlog finished [1-9]\d* of \d+ batch requests")
+
+        models = self.models({"chat": 8, "code": 3}, {"max_gpu_budget": -1, "scale_down_window_s": 600}, replicas=2)
+        planner = models.serve()
+        router = FakeRouter(models.fleets["chat"])
+        self.addCleanup(router.close)
+        output = self.folder / "results.jsonl"
+
+        def here(command: str) -> list[str]:
+            command = command.replace("http://localhost:9086", planner.url).replace("http://localhost:8000", router.url)
+            return shlex.split(command.replace("results.jsonl", str(output)).replace("python3", sys.executable))
+
+        models.wait_measured()
+        self.wait_ticks(planner, 30)  # the load of new engines counts as unknown
+        until(lambda: models.rows()["chat"]["batch"]["spare"], "the model has spare capacity")
+        done = subprocess.run(here(dispatch), cwd=ROOT, capture_output=True, text=True, timeout=BOUND_S)
+        self.assertEqual(done.stdout, "3 requests done, 0 of them with an error\n", done.stderr)
+        self.assertIn("chat: Batch work has", models.run(*shlex.split(status)[1:]).stdout)
+        body = here(curl)[here(curl).index("-d") + 1]
+        self.assertEqual(planner.call("POST", here(curl)[-1].removeprefix(planner.url), json.loads(body))[1]["limit"], 0)
+
+        output.unlink()
+        (self.folder / "many.jsonl").write_text("".join(map(line_of, range(200))))
+        router.statuses = {"u150": 503, "u160": 400}
+        many = [self.folder / "many.jsonl" if word.endswith("requests.jsonl") else word for word in here(dispatch)]
+        with subprocess.Popen(many, cwd=ROOT) as first:
+            try:
+                until(lambda: models.rows()["chat"]["attainment_includes_batch"] and output.read_text().count("\n") > 30, "it runs")
+            finally:
+                first.kill()
+        with output.open("a") as file:
+            file.write('{"custom_id": "r19')
+        subprocess.run(many, cwd=ROOT, capture_output=True, timeout=BOUND_S)
+        results = [json.loads(line) for line in output.read_text().splitlines()]
+        self.assertCountEqual([result["custom_id"] for result in results], [f"r{number}" for number in range(200)])
+        self.assertEqual([result["custom_id"] for result in results if result["response"]["status_code"] != 200], ["r160"])
+        self.assertEqual(len(models.fleets["chat"].all), 2)
+        self.assertEqual(models.rows()["code"]["batch"]["dispatchers"], [])
+        self.assertEqual(planner.stop(), 0)
+        subprocess.run([DYNAPLAN, "replay", self.folder / "journal" / "chat"], check=True, capture_output=True)
+
+    def test_a_wrong_report_is_refused_and_a_name_stays_text(self) -> None:
+        models = self.models({"": 3})
+        planner = models.serve()
+        models.wait_measured()
+        for body, message in (({"dispatcher": "a"}, "in_flight"),
+                              ({"dispatcher": "a", "inflight": 1, "in_flight": 1}, "inflight"),
+                              ({"dispatcher": "a" * 129, "in_flight": 1}, "1 to 128 bytes"),
+                              ({"dispatcher": "a", "in_flight": -1}, "must not be negative"),
+                              ({"dispatcher": "a", "in_flight": 0, "deadline_in_s": 60}, "needs a backlog"),
+                              ({"dispatcher": "a", "in_flight": 0, "backlog": 1, "deadline_in_s": 1.8e9}, "not a Unix time"),
+                              ([], "expected a JSON object")):
+            code, answer = planner.call("POST", LEASE, body)
+            self.assertEqual(code, 422, body)
+            self.assertIn(message, answer["error"])
+        report = {"dispatcher": 'x"\n\x1b[2J', "in_flight": 500, "backlog": 10**12, "deadline_in_s": -5}
+        until(lambda: len(planner.call("POST", LEASE, report)[1]["warnings"]) == 2, "the dispatcher is warned")
+        shown = models.run("status").stdout
+        self.assertRegex(shown, "has 500 requests in flight, and its lease covers .* count as load")
+        self.assertIn("has missed its deadline", shown)
+        self.assertNotIn("\x1b", shown)
+        self.assertRegex(planner.call("GET", "/metrics")[1], r'dynaplan_dispatcher_problem\{dispatcher="x\\"\\n.*,problem="late"\} 1')
+
+    def test_settings_without_leases_are_named(self) -> None:
+        planner = self.models({"": 3}, {"measure_only": True}).serve()
+        code, answer = planner.call("POST", LEASE, {"dispatcher": "a", "in_flight": 0})
+        self.assertEqual((code, "measure_only" in answer["error"]), (422, True))
+        refused = subprocess.run([DYNAPLAN, "simulate", "--backlog", "5", "--set", "policy.algorithm=classic"], capture_output=True, text=True)
+        self.assertEqual((refused.returncode, "--backlog: needs the default policy" in refused.stderr), (2, True))
+
+    def test_the_example_names_the_line_of_a_wrong_request(self) -> None:
+        for wrong in line_of(0), "{", "[]", line_of(1).replace("/v1/completions", "@elsewhere"):
+            (self.folder / "in.jsonl").write_text(line_of(0) + "\r\n" + wrong)
+            done = subprocess.run([sys.executable, EXAMPLE / "dispatcher.py", "in.jsonl", "out.jsonl", "--endpoint", "", "--planner", ""],
+                                  cwd=self.folder, capture_output=True, text=True, timeout=BOUND_S)
+            self.assertRegex(done.stderr, "^in.jsonl:3: expected a JSON object")
+
+
+if __name__ == "__main__":
+    run_cases()
