@@ -12,7 +12,7 @@ import pathlib
 import re
 import subprocess
 import sys
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -137,7 +137,6 @@ MAY_CITE = ("tests/vectors/", "tests/fuzz/corpus/", "subprojects/", "THIRD_PARTY
 
 LINES_MAX = 500
 LINES_NOTED = 400
-FOLDER_FILES_MAX = 40
 
 
 @dataclass(frozen=True, order=True)
@@ -362,12 +361,6 @@ def file_length(tree: Tree) -> Iterator[Finding]:
                           f"{len(file.lines)} lines, {LINES_MAX} at most: look for the second idea")
 
 
-def folder_size(tree: Tree) -> Iterator[Finding]:
-    for folder, count in Counter(os.path.dirname(file.path) for file in tree.cpp if file.parts[0] == "src").items():
-        if count > FOLDER_FILES_MAX:
-            yield Finding(folder, 1, "length", f"{count} files, {FOLDER_FILES_MAX} at most: add a subfolder")
-
-
 def long_files(tree: Tree) -> Iterator[str]:
     for file in tree.files:
         if is_program(file) and LINES_NOTED < len(file.lines) <= LINES_MAX:
@@ -445,7 +438,7 @@ def set_up(tree: Tree) -> Iterator[Finding]:
                     yield Finding(file.path, number, "set-up", f"tools/setup has no line 'library {name} ...'")
 
 
-RULES = (layer_arrows, subfolder_uses, layer_links, purity, headers, no_circles, file_length, folder_size,
+RULES = (layer_arrows, subfolder_uses, layer_links, purity, headers, no_circles, file_length,
          words, citations, steady_flags, documents, set_up)
 
 

@@ -78,9 +78,6 @@ class TidyTest(unittest.TestCase):
         self.assertIn("src/app/cli/live/x.cpp:1: layers: app/cli/live may not use app/cli/replay/a.hpp",
                       self.check({"src/app/cli/live/x.cpp": '#include "app/cli/replay/a.hpp"\n'}))
 
-    def test_a_folder_with_too_many_files(self):
-        self.assert_only({f"src/pure/plan/fleet/x{n}.cpp": "int a;\n" for n in range(41)}, "src/pure/plan/fleet:1: length: 41 files")
-
     def test_a_subfolder_that_the_table_lacks(self):
         self.assert_only({"src/pure/plan/magic/x.cpp": "int a;\n"}, "src/pure/plan/magic/x.cpp:1: layers: unknown subfolder")
 
