@@ -3,7 +3,7 @@
 The results are in tests/score/scoreboard.tsv, those of the baselines in tests/score/baselines.tsv, and their summary in
 docs/benchmarks/scoreboard.md. A baseline is computed only when its load has changed. Differences are paired by load and seed,
 and have their standard error. Classes that need the public data sets (DYNAPLAN_DATA) are skipped without them.
---check runs only a quarter of the tenants of the class second-week."""
+--check runs only some tenants of the class second-week, and of those with batch work."""
 
 import argparse
 import re
@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 from . import report, table
-from .runner import ROOT, Load, Runner, build, build_commit, git
+from .runner import ROOT, Load, Runner, build, git
 from .table import Run, ScoreError
 
 RESULTS, BASELINES, PAGE = "tests/score/scoreboard.tsv", "tests/score/baselines.tsv", "docs/benchmarks/scoreboard.md"
@@ -82,13 +82,9 @@ class Scoreboard:
 
     def compare_with_commit(self, commit: str) -> None:
         stored = [run for run in self.stored(RESULTS) if run.group in self.classes]
-        if git("ls-tree", commit, RESULTS):
-            before = table.parse(git("show", f"{commit}:{RESULTS}").decode(), f"{commit}:{RESULTS}", "Choose another commit.")
-        else:
-            print(f"{commit} has no scoreboard, so its planner is built and run.", file=sys.stderr)
-            earlier = Runner(build_commit(commit))
-            before = earlier.run(earlier.loads(self.classes))
-            print("".join(f"{commit}: {violation}\n" for violation in earlier.violations), end="")
+        if not git("ls-tree", commit, RESULTS):
+            raise ScoreError(f"{commit} has no scoreboard. Choose a later commit.")
+        before = table.parse(git("show", f"{commit}:{RESULTS}").decode(), f"{commit}:{RESULTS}", "Choose another commit.")
         print(f"{RESULTS} against {commit}:")
         print(report.differences(stored, before, self.order), end="")
 

@@ -1,11 +1,8 @@
 """Builds and calls tests/score/score_runs."""
 
-import io
 import os
-import shutil
 import subprocess
 import sys
-import tarfile
 from pathlib import Path
 from typing import NamedTuple
 
@@ -13,9 +10,6 @@ from .table import Run, ScoreError, figures_of
 
 ROOT = Path(__file__).resolve().parents[2]
 TARGET = "tests/score/score_runs"
-# Another commit runs on the simulator and the loads of the working tree, so that only the planner differs.
-SHARED_WITH_COMMITS = ("src/pure/sim", "src/pure/trial", "tests/score", "tests/support", "tests/data", "tests/sim/unattended",
-                       "tests/sim/liveness")
 
 
 class Load(NamedTuple):
@@ -32,15 +26,15 @@ class Load(NamedTuple):
         return {(name, seed) for name in names for seed in self.seeds}
 
 
-def call(command: list[str], folder: Path, problem: str) -> None:
-    if subprocess.run(command, cwd=folder, stdout=sys.stderr, check=False).returncode:
+def call(command: list[str], problem: str) -> None:
+    if subprocess.run(command, cwd=ROOT, stdout=sys.stderr, check=False).returncode:
         raise ScoreError(problem)
 
 
-def build(root: Path = ROOT) -> Path:
-    call(["tools/setup", "--for", "build"], root, f"tools/setup failed in {root}")
-    call(["ninja", "-C", "build", *([] if sys.stderr.isatty() else ["--quiet"]), TARGET], root, f"{TARGET} does not build in {root}")
-    return root / "build" / TARGET
+def build() -> Path:
+    call(["tools/setup", "--for", "build"], "tools/setup failed")
+    call(["ninja", "-C", "build", *([] if sys.stderr.isatty() else ["--quiet"]), TARGET], f"{TARGET} does not build")
+    return ROOT / "build" / TARGET
 
 
 def git(*arguments: str) -> bytes:
@@ -48,27 +42,6 @@ def git(*arguments: str) -> bytes:
     if done.returncode:
         raise ScoreError(f"git {' '.join(arguments)}: {done.stderr.decode().strip()}")
     return done.stdout
-
-
-def leave_out_safety_limits(folder: Path) -> None:
-    """The fluid fleet records when a safety limit acts. Release 0.3.0 has none."""
-    for name, old, new in (("run.hpp", "struct RoleStep {", "struct SafetyResult { Reason limit; Replicas proposed; }; struct RoleStep {"),
-                           ("run.cpp", "why->stages->safety", "std::optional<SafetyResult>{}")):
-        file = folder / "tests/sim/unattended" / name
-        file.write_text(file.read_text().replace(old, new))
-
-
-def build_commit(commit: str) -> Path:
-    folder = ROOT / "build/score-commits" / git("rev-parse", "--short", f"{commit}^{{commit}}").decode().strip()
-    if not folder.exists():
-        with tarfile.open(fileobj=io.BytesIO(git("archive", commit))) as archive:
-            archive.extractall(folder)
-    for path in SHARED_WITH_COMMITS:
-        shutil.copytree(ROOT / path, folder / path, dirs_exist_ok=True)
-    if "SafetyResult" not in (folder / "src/pure/core/stages.hpp").read_text():
-        leave_out_safety_limits(folder)
-    (folder / "tests/meson.build").write_text("subdir('sim/liveness')\nsubdir('sim/unattended')\nsubdir('score')\n")
-    return build(folder)
 
 
 class Runner:
