@@ -60,6 +60,7 @@ void LiveHttp::set_deployments(std::size_t count) {
 Result<void> LiveHttp::listen(boost::asio::io_context& loop, std::optional<net::HttpServer>& server,
                               net::HttpServerOptions options, Handle handle) {
     options.unbounded_paths = {"/healthz", "/readyz", "/live", "/health"};
+    options.frequent_path = "/v1/batch/lease";
     const bool loopback = net::is_loopback(options.host);
     server.emplace(
         loop, std::move(options),

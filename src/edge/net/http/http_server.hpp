@@ -39,6 +39,9 @@ struct HttpServerOptions {
     double requests_per_second = 500;
     double requests_burst = 200;
     std::vector<std::string> unbounded_paths{};  // as cheap as a refusal: health
+    // The end of the paths that many clients call each second. These requests have a bound of their own, and
+    // keep no connection, so that they crowd nobody out.
+    std::string frequent_path{};
 
     std::chrono::milliseconds header_timeout{10'000};  // from a request's first byte to the end of its header
     std::chrono::milliseconds body_timeout{30'000};    // from there to the end of its body

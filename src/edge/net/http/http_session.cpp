@@ -27,7 +27,8 @@ constexpr std::size_t discarded_max = std::size_t{4} << 20U;
 bool HttpSessionContext::admits(const HttpRequest& request) {
     const std::vector<std::string>& free = options.unbounded_paths;
     if (std::find(free.begin(), free.end(), request.path) != free.end()) return true;
-    return (is_mutating(request.method) ? changing : reading).take(std::chrono::steady_clock::now());
+    TokenBucket& bucket = is_frequent(request) ? frequent : is_mutating(request.method) ? changing : reading;
+    return bucket.take(std::chrono::steady_clock::now());
 }
 
 class HttpSession::Waiting : public ReplyTarget {
@@ -156,7 +157,7 @@ void HttpSession::dispatch() {
     HttpServerCounts& counts = context_->counts;
     ++counts.requests;
     HttpRequest request = reader_.take();
-    keep_alive_ = reader_.keep_alive() && !half_closed_;
+    keep_alive_ = reader_.keep_alive() && !half_closed_ && !context_->is_frequent(request);
     head_only_ = request.method == "HEAD";
     if (context_->stopping) {
         keep_alive_ = false;

@@ -30,16 +30,21 @@ struct HttpSessionContext {
         : options{std::move(o)},
           handler{std::move(h)},
           reading{options.requests_per_second, options.requests_burst},
-          changing{reading} {}
+          changing{reading},
+          frequent{reading} {}
 
     // Whether the bounds on requests per second let it pass.
     bool admits(const HttpRequest&);
+    [[nodiscard]] bool is_frequent(const HttpRequest& request) const {
+        return !options.frequent_path.empty() && request.path.ends_with(options.frequent_path);
+    }
 
     HttpServerOptions options;
     HttpServer::Handler handler;
     HttpServerCounts counts;
     TokenBucket reading;
     TokenBucket changing;
+    TokenBucket frequent;
     bool stopping = false;
     std::unordered_set<std::shared_ptr<HttpSession>> sessions;
     std::function<void()> on_empty;  // after the last session has closed

@@ -195,6 +195,24 @@ TEST_CASE("server: who reads in circles keeps nobody from changing something, or
     CHECK(count_of(other->received, "HTTP/1.1 200 ") == 3);  // the second change is over the bound of its own
 }
 
+TEST_CASE(
+    "server: clients of the frequent path hold no connection, and keep nobody from changing something") {
+    HttpServerOptions options;
+    options.requests_per_second = 1e-6;
+    options.requests_burst = 1;
+    options.frequent_path = "/lease";
+    Fixture f{options};
+    const auto answer_to = [&](const std::string& path) {
+        const auto client = f.connect();
+        client->send("POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        REQUIRE(f.until([&] { return path == "/done" ? client->received.size() > 12 : client->ended; }));
+        return client->received.substr(9, 3);
+    };
+    CHECK(answer_to("/a/lease") == "200");
+    CHECK(answer_to("/b/lease") == "429");
+    CHECK(answer_to("/done") == "200");
+}
+
 TEST_CASE("server: a port in use is told with setting, address and remedy") {
     Fixture f;
     HttpServerOptions options;
