@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "plan/pipeline/batch/leases.hpp"
+#include "plan/pipeline/batch/quiet_hours.hpp"
 #include "sim/unattended/batch_run.hpp"
 #include "support/field_fleet.hpp"
 
@@ -141,7 +142,9 @@ TEST_CASE("batch: the lease of a dispatcher that has crashed ends by itself") {
     CHECK(dispatcher_of(run).granted == 0);
     CHECK(dispatcher_of(run).limit == 0);
     CHECK(batch_of(run).spare > 50);
-    CHECK(run.run(600.0).most_replicas == 6);
+    // Its last report hides the load for 15 s, whose return looks like a rise.
+    CHECK(run.run(600.0).most_replicas <= 7);
+    CHECK(replicas_of(run) == 6);
     CHECK(batch_of(run).dispatchers.empty());
 }
 
@@ -213,6 +216,73 @@ TEST_CASE("batch: a deadline stays within the maximum") {
     CHECK(dispatcher_of(run).late);
     CHECK(dispatcher_of(run).ends_in > Seconds{10.0 * hour_s});
     CHECK(stages_of(run).limit.reason != Reason::maximum_applied);
+}
+
+TEST_CASE("batch: a deadline gets its replicas in the hours that were quiet yesterday") {
+    using plan::pipeline::first_hour_load;
+    CHECK(first_hour_load(std::vector{0.0, 0.0}, 3.0, 1.0) == 3.0);
+    CHECK(first_hour_load(std::vector{0.0, 9.0}, 3.0, 1.0) == 5.0);
+    CHECK(first_hour_load(std::vector{0.0, -2.0}, 3.0, 1.0) == 2.0);
+    CHECK(first_hour_load(std::vector{0.0, -9.0}, 3.0, 1.0) == 0.0);
+
+    Deployment deployment = level_model();
+    deployment.set_peak_load(9.0);
+    deployment.shape = Shape::daily;
+    deployment.lowest_share = 0.1;
+    deployment.peak_at_s = 0.0;
+    BatchRun run{deployment};
+    const std::int64_t most_alone = run.run(25.0 * hour_s).most_replicas;
+    const double due_s = 11.0 * hour_s;
+    run.dispatch = Dispatch{.backlog = 2.0 * due_s / run.request_work({}), .deadline_s = run.now_s() + due_s};
+    run.run(hour_s);
+    CHECK(stages_of(run).recommend.reason != Reason::batch_deadline);
+    CHECK_FALSE(dispatcher_of(run).late);
+    CHECK(run.run(due_s - hour_s).most_replicas <= most_alone);
+    CHECK(run.dispatch->backlog + run.in_flight() == 0.0);
+}
+
+TEST_CASE("batch: a deadline ranks as a reserve, and as load once a budget has used up its slack") {
+    Deployment deployment = level_model();
+    deployment.gpu_budget = 5;
+    BatchRun run{deployment};
+    run.run(600.0);
+    const double due_s = 4.0 * hour_s;
+    run.dispatch = Dispatch{.backlog = 2.5 * due_s / run.request_work({}), .deadline_s = run.now_s() + due_s};
+    run.run(300.0);
+    CHECK(run.planner().without_budget().decode > Replicas{5});
+    CHECK(run.planner().needs().decode.present <= Replicas{5});
+    CHECK(dispatcher_of(run).late);
+    run.run(1200.0);
+    CHECK(run.planner().needs().decode.present > Replicas{5});
+}
+
+TEST_CASE("batch: prepaid GPUs") {
+    Deployment deployment = level_model();
+    deployment.gpu_budget = 9;
+    BatchRun run{deployment};
+    const std::int64_t most_alone = run.run(1200.0).most_replicas;
+    run.dispatch = Dispatch{.backlog = 1e7, .prepaid = true};
+    SUBCASE("a backlog takes the free budget, and gives it back") {
+        CHECK(run.run(1200.0).attainment() > 99.0);
+        CHECK(replicas_of(run) == 9);
+        CHECK(stages_of(run).recommend.reason == Reason::batch_prepaid);
+        CHECK(run.planner().needs().decode.forecast <= Replicas{most_alone});
+        run.set_budget(6);
+        CHECK(run.run(120.0).attainment() > 95.0);
+        CHECK(replicas_of(run) == 6);
+        CHECK(run.planner().without_budget().decode == Replicas{6});
+        run.dispatch->backlog = 0.0;
+        run.run(1200.0);
+        CHECK(replicas_of(run) <= most_alone);
+    }
+    SUBCASE("without a budget or a maximum, nothing is known to be free") {
+        run.set_budget(-1);
+        CHECK(run.run(1200.0).most_replicas <= most_alone);
+    }
+    SUBCASE("other GPUs are not taken") {
+        run.dispatch->prepaid = false;
+        CHECK(run.run(1200.0).most_replicas <= most_alone);
+    }
 }
 
 TEST_CASE("batch: dispatchers share the spare capacity") {

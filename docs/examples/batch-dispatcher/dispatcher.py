@@ -54,7 +54,7 @@ def requests_left(source: pathlib.Path, output: pathlib.Path) -> list[Json]:
 def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
     """Returns the number of requests that failed."""
     answers: queue.Queue[tuple[Json, int, Json]] = queue.Queue()
-    lengths: collections.deque[tuple[int, int]] = collections.deque(maxlen=500)
+    lengths: collections.deque[dict[str, int]] = collections.deque(maxlen=500)
     attempts: collections.Counter[str] = collections.Counter()
     in_flight, failed, limit, valid_until, renew_at, said = 0, 0, 0, 0.0, 0.0, {}
 
@@ -65,8 +65,8 @@ def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
 
     def renew() -> tuple[int, Json]:
         report: Json = {"dispatcher": args.name, "in_flight": in_flight, "backlog": len(waiting)}
-        if lengths:
-            report["isl"], report["osl"] = map(statistics.fmean, zip(*lengths))
+        for key in lengths[-1] if lengths else ():
+            report[key] = statistics.fmean(one.get(key, 0) for one in lengths)
         if args.deadline:
             report["deadline_in_s"] = args.deadline.timestamp() - time.time()
         return post(f"{args.planner}/v1/batch/lease", report, os.environ.get("DYNAPLAN_TOKEN"), 2)
@@ -98,8 +98,9 @@ def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
             continue
         failed += status != 200
         if usage := body.get("usage"):
-            cached = (usage.get("prompt_tokens_details") or {}).get("cached_tokens") or 0
-            lengths.append((usage["prompt_tokens"] - cached, usage.get("completion_tokens") or 1))
+            lengths.append({"isl": usage.get("prompt_tokens") or 1, "osl": usage.get("completion_tokens") or 1})
+            if (cached := (usage.get("prompt_tokens_details") or {}).get("cached_tokens")) is not None:
+                lengths[-1]["cached_isl"] = cached
         with args.output.open("a") as file:
             print(json.dumps({"custom_id": request["custom_id"], "response": {"status_code": status, "body": body}, "error": None}), file=file)
     renew()

@@ -3,6 +3,7 @@
 // gets its own.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <map>
@@ -84,6 +85,15 @@ constexpr auto enum_words(GatewayPreset) {
     return std::array{"none", "haproxy", "envoy", "llm-d", "vllm-router", "sglang"};
 }
 // A gateway in front of the engines. At most one of scrape_urls, prometheus_url and push is set.
+// A processor of llm-d-async that dispatches batch work.
+struct AsyncConfig {
+    std::optional<std::string> url;
+    std::optional<std::string> pool;
+    std::int64_t batch_size = 10;
+    std::optional<std::string> token_file;
+    bool operator==(const AsyncConfig&) const = default;
+};
+
 struct GatewayConfig {
     GatewayPreset preset = GatewayPreset::none;
     std::vector<std::string> scrape_urls;
@@ -355,6 +365,7 @@ struct AppConfig {
     WarmupConfig warmup;
     TrafficConfig traffic;
     GatewayConfig gateway;
+    AsyncConfig llm_d_async;
     ReportConfig report;
     BusConfig bus;
     ScrapeConfig scrape;
@@ -368,6 +379,11 @@ struct AppConfig {
     JournalConfig journal;
     RetentionConfig retention;
     LogConfig log;
+
+    // With pools, all must be.
+    [[nodiscard]] bool is_prepaid() const {
+        return price.prepaid || (!pools.empty() && std::ranges::all_of(pools, &PoolPlace::prepaid));
+    }
 };
 
 // "host:port" split at the last colon; empty when there is no port in 0..65535 or no host.

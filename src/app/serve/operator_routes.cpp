@@ -251,7 +251,9 @@ void answer_pause(const OperatorScope& scope, const net::HttpRequest& request, n
 }
 
 net::HttpResponse lease_response(const std::vector<ServedDeployment*>& deployments, const std::string& body) {
-    if (deployments.size() == 1) return runtime::answer_lease(deployments.front()->service(), body);
+    if (deployments.size() == 1)
+        return runtime::answer_lease(deployments.front()->service(), body,
+                                     deployments.front()->config().is_prepaid());
     if (deployments.empty())
         return net::error_response(net::http_status::unavailable, "no deployment is running");
     return net::error_response(net::http_status::unprocessable,

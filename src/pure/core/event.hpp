@@ -185,11 +185,13 @@ struct BatchReported {
 
     std::string dispatcher;
     std::int64_t in_flight = 0;
-    // Mean tokens of its requests, without cached prompt tokens. Empty: those of the model's recent requests.
+    // Mean tokens of its requests. Empty: those of the model's recent requests.
     std::optional<double> isl{};
     std::optional<double> osl{};
     std::optional<std::int64_t> backlog{};  // requests that it has not sent yet
     std::optional<Seconds> deadline_in{};   // for the backlog; negative once it has passed
+    std::optional<double> cached_isl{};     // Empty: the share of `isl` that recent requests had.
+    bool prepaid = false;                   // the model's GPUs are paid for anyway
     bool operator==(const BatchReported&) const = default;
 };
 

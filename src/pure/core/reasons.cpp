@@ -60,6 +60,7 @@ constexpr std::array<std::string_view, reason_count> names{
     "last_load_applied",
     "batch_deadline",
     "batch_draining",
+    "batch_prepaid",
 };
 }  // namespace
 

@@ -65,8 +65,9 @@ enum class Reason : std::uint8_t {
     last_load_applied,
     batch_deadline,
     batch_draining,
+    batch_prepaid,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::batch_draining) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::batch_prepaid) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

@@ -194,9 +194,12 @@ struct DispatcherResult {
 // The spare capacity of a model, and who uses it.
 struct BatchResult {
     SpareState state = SpareState::load_unknown;
-    std::int64_t spare = 0;     // further requests of the model's mean size that may be in flight
-    double tokens_per_s = 0.0;  // output of the granted requests
-    double load = 0.0;          // their work, in replicas of all roles
+    std::int64_t spare = 0;  // further requests of the model's mean size that may be in flight
+    double rps = 0.0;        // of the granted requests, like the next four
+    double input_tokens_per_s = 0.0;
+    double tokens_per_s = 0.0;  // of output
+    double load = 0.0;          // in replicas of all roles
+    double prefill_load = 0.0;  // a part of that
     std::vector<DispatcherResult> dispatchers{};
 };
 

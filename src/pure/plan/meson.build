@@ -28,7 +28,7 @@ plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity
   'pipeline/decide/mix_search.cpp', 'pipeline/decide/pool_limits.cpp', 'pipeline/decide/pool_record.cpp',
   'pipeline/decide/allocation.cpp', 'pipeline/decide/safety.cpp', 'pipeline/decide/stabilize.cpp', 'pipeline/decide/tune.cpp')
 plan_sources += files('pipeline/pipeline_batch.cpp', 'pipeline/batch/batch_stage.cpp', 'pipeline/batch/deadline.cpp',
-  'pipeline/batch/dispatcher.cpp', 'pipeline/batch/leases.cpp', 'pipeline/batch/price.cpp', 'pipeline/batch/report_check.cpp',
+  'pipeline/batch/dispatcher.cpp', 'pipeline/batch/leases.cpp', 'pipeline/batch/price.cpp', 'pipeline/batch/quiet_hours.cpp', 'pipeline/batch/report_check.cpp',
   'pipeline/batch/room.cpp')
 plan_sources += files('pipeline/claims/claim.cpp', 'pipeline/claims/load.cpp', 'pipeline/claims/schedule.cpp')
 plan_sources += files('pipeline/explain/outcome.cpp', 'pipeline/explain/pool_outcome.cpp', 'pipeline/explain/target_options.cpp',

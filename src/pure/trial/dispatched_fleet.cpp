@@ -50,9 +50,8 @@ void DispatchedFleet::act(TimePoint now, std::vector<Event>& out) {
     } else if (phase != 0) {
         return;
     }
-    const double computed_share = 1.0 - fleet_.config().traffic.kv_hit_rate;
-    BatchReported report{name, fleet_.batch().in_flight, computed_share * job_.isl.mean, job_.osl.mean,
-                         backlog()};
+    BatchReported report{name, fleet_.batch().in_flight, job_.isl.mean, job_.osl.mean, backlog()};
+    report.cached_isl = fleet_.config().traffic.kv_hit_rate * job_.isl.mean;
     if (job_.deadline) report.deadline_in = *job_.deadline - elapsed;
     out.push_back({now, std::move(report)});
 }

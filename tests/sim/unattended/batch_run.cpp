@@ -56,6 +56,10 @@ void BatchRun::restart_planner() {
     loop_.feed({at_seconds(now_s_), TickDue{}});
 }
 
+void BatchRun::set_budget(std::int64_t gpus) {
+    loop_.feed({at_seconds(now_s_), ConfigChanged{{{"max_gpu_budget", gpus}}}});
+}
+
 double BatchRun::request_work(const Dispatch& d) const {
     const Speed& speed = deployment_.speed.decode;
     return (d.osl * speed.request_s + d.isl / deployment_.isl * speed.prompt_s) /
@@ -99,6 +103,7 @@ void BatchRun::tell(double at_s) {
                         : dispatch->conduct == Conduct::echoes ? limit_
                                                                : in_flight_;
     BatchReported report{name, std::llround(told), dispatch->isl, dispatch->osl};
+    report.prepaid = dispatch->prepaid;
     if (std::isfinite(dispatch->backlog)) report.backlog = std::llround(std::ceil(dispatch->backlog));
     if (dispatch->deadline_s) report.deadline_in = Seconds{*dispatch->deadline_s - at_s};
     loop_.feed({at_seconds(at_s), std::move(report)});
@@ -108,6 +113,7 @@ void BatchRun::tell(double at_s) {
 void BatchRun::count() {
     const std::int64_t held = fleet_.engines(Role::decode).pools().front().held();
     tally.steps += 1.0;
+    tally.starts += static_cast<double>(std::max<std::int64_t>(0, held - std::exchange(held_, held)));
     tally.replicas += static_cast<double>(held);
     tally.most_replicas = std::max(tally.most_replicas, held);
     tally.requests += fleet_.last_step().eligible;

@@ -31,12 +31,14 @@ struct Dispatch {
     double osl = 700.0;  // about 20 s on the plain deployment
     double backlog = HUGE_VAL;
     std::optional<double> deadline_s{};
+    bool prepaid = false;
 };
 
 // Sums over steps.
 struct BatchTally {
     double steps = 0.0;
     double replicas = 0.0;
+    double starts = 0.0;
     double requests = 0.0;  // without batch requests, like the next two
     double in_time = 0.0;
     double load = 0.0;        // in replicas at their limit
@@ -63,9 +65,11 @@ public:
     BatchTally run(double seconds);
     // Replaces the planner with one that has loaded its checkpoint.
     void restart_planner();
+    void set_budget(std::int64_t gpus);
 
     [[nodiscard]] double now_s() const { return now_s_; }
     [[nodiscard]] double in_flight() const { return in_flight_; }
+    [[nodiscard]] const plan::Planner& planner() const { return watched_.planner; }
     [[nodiscard]] const Fleet& fleet() const { return fleet_; }
     [[nodiscard]] const DiagnosticsReport& report() const { return watched_.report; }
     [[nodiscard]] const std::vector<std::string>& violations() const { return loop_.violations(); }
@@ -96,6 +100,7 @@ private:
     double now_s_ = 0.0;
     double in_flight_ = 0.0;
     double limit_ = 0.0;
+    std::int64_t held_ = 0;
 };
 
 }  // namespace dynaplan::unattended

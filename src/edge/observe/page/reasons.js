@@ -18,6 +18,7 @@ const REASONS = {
   workload_missing: {text: 'The workload is not found', ends: 'it is created again', fault: true},
   last_load_applied: {text: 'The last measured load needs these replicas'},
   batch_deadline: {text: 'Required by the deadline of a batch backlog'},
+  batch_prepaid: {text: 'A batch backlog uses free prepaid GPUs'},
   batch_draining: {text: 'Waiting for batch requests to end'},
   latency_breach: {text: 'Latency above target'},
   backlog: {text: 'Requests are queuing'},

@@ -15,15 +15,6 @@ namespace dynaplan::runtime {
 
 namespace {
 
-// A setting under which no capacity is ever spare.
-std::optional<std::string> lease_obstacle(const PlannerConfig& config) {
-    if (!uses_pipeline(config)) return "the classic policy grants no leases; see policy.algorithm";
-    if (config.measure_only) return "a lease needs latency targets, which measure_only leaves out";
-    if (!config.enable_load_scaling) return "a lease needs enable_load_scaling";
-    if (config.mode == Mode::prefill) return "a lease needs engines that decode, and the mode is prefill";
-    return std::nullopt;
-}
-
 std::string lease_json(std::int64_t limit, const std::string& name, const Service& service) {
     const auto& report = service.diagnostics();
     const BatchResult batch = report ? report->batch.value_or(BatchResult{}) : BatchResult{};
@@ -42,14 +33,23 @@ std::string lease_json(std::int64_t limit, const std::string& name, const Servic
 
 }  // namespace
 
-net::HttpResponse answer_lease(Service& service, const std::string& body) {
+std::optional<std::string> lease_obstacle(const PlannerConfig& config) {
+    if (!uses_pipeline(config)) return "the classic policy grants no leases; see policy.algorithm";
+    if (config.measure_only) return "a lease needs latency targets, which measure_only leaves out";
+    if (!config.enable_load_scaling) return "a lease needs enable_load_scaling";
+    if (config.mode == Mode::prefill) return "a lease needs engines that decode, and the mode is prefill";
+    return std::nullopt;
+}
+
+net::HttpResponse answer_lease(Service& service, const std::string& body, bool prepaid) {
     using namespace net::http_status;
-    const Result<BatchReported> report = wire::read_batch_report(body);
+    Result<BatchReported> report = wire::read_batch_report(body);
     if (!report) return net::error_response(unprocessable, report.error().message);
     if (const auto obstacle = lease_obstacle(service.planner().config()))
         return net::error_response(unprocessable, *obstacle);
     if (!service.leading()) return net::error_response(unavailable, "this planner is not the leader");
 
+    report->prepaid = prepaid;
     service.take(*report);
     const std::optional<std::int64_t> limit = service.planner().policy().lease_of(report->dispatcher);
     if (!limit)

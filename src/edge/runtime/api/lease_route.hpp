@@ -3,6 +3,7 @@
 // The loop's thread.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "net/http/router.hpp"
@@ -10,6 +11,9 @@
 
 namespace dynaplan::runtime {
 
-[[nodiscard]] net::HttpResponse answer_lease(Service&, const std::string& body);
+// A setting under which no capacity is ever spare.
+[[nodiscard]] std::optional<std::string> lease_obstacle(const PlannerConfig&);
+
+[[nodiscard]] net::HttpResponse answer_lease(Service&, const std::string& body, bool prepaid);
 
 }  // namespace dynaplan::runtime

@@ -30,6 +30,10 @@ void Calendar::leave_out(double from_ago_s, double until_ago_s) {
     bridge(peaks_, (from_ago_s + rest_s) / bucket_s, (until_ago_s + rest_s) / bucket_s);
 }
 
+std::span<const float> Calendar::yesterday() const {
+    return std::span{peaks_}.last(peaks_.size() > buckets_per_day ? buckets_per_day + 1 : 0);
+}
+
 std::optional<double> Calendar::peak(std::size_t days_ago, double seconds) const {
     const std::size_t back = days_ago * buckets_per_day + 1;
     if (peaks_.size() <= back) return std::nullopt;

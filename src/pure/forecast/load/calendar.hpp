@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace dynaplan::forecast {
@@ -10,6 +11,7 @@ namespace dynaplan::forecast {
 class Calendar {
 public:
     static constexpr std::size_t week_days = 7;
+    static constexpr double bucket_s = 300.0;
 
     // Takes the level of the load for this time. A gap must be added too, or the days would lose their phase.
     void add(double level, double seconds);
@@ -17,6 +19,8 @@ public:
     // Replaces the load of the period between so many seconds ago by that around it.
     void leave_out(double from_ago_s, double until_ago_s);
 
+    // The highest load of each bucket from this time yesterday on. Empty on the first day.
+    [[nodiscard]] std::span<const float> yesterday() const;
     // The highest load of the `seconds` that followed this time, so many days ago. Empty if that is not
     // known.
     [[nodiscard]] std::optional<double> peak(std::size_t days_ago, double seconds) const;
@@ -34,7 +38,6 @@ public:
     }
 
 private:
-    static constexpr double bucket_s = 300.0;
     static constexpr std::size_t buckets_per_day = 288;
 
     std::vector<float> peaks_;  // oldest first; the last bucket is open

@@ -37,7 +37,9 @@ BatchResult Pipeline::grant_leases(const TickStages& stages, const PerRole<Limit
                            .most = most,
                            .refused = own.allocated.cut_by_budget || config_.advisory ||
                                       own.facts.tick.restraint.closed == Reason::paused,
-                           .draining = wished[role].result.reason == Reason::batch_draining};
+                           .draining = wished[role].result.reason == Reason::batch_draining,
+                           .bounded = config_.max_gpu_budget >= 0 || own.facts.maximum(config_),
+                           .yesterday = state(role).demand.calendar().yesterday()};
     });
     return batch_.grant(outcomes, batch_pricing(), config_);
 }

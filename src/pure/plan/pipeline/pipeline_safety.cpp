@@ -53,7 +53,7 @@ Limited Pipeline::bound_growth(Limited limited, std::optional<Replicas> schedule
                          std::max(demand.traffic.floor, facts.last_need).value_or(Replicas{0}).count()));
         if (!growth_.warmed_up()) role.bound = {};
         // Replicas for a backlog prove nothing about the load.
-        const bool for_batch = facts.deadline.replicas > Replicas{0};
+        const bool for_batch = std::max(facts.deadline.replicas, facts.deadline.prepaid) > Replicas{0};
         const Replicas ready =
             for_batch ? std::min(tick.ready, facts.needed.value_or(tick.ready)) : tick.ready;
         role.bound.observe(tick.now, need, ready, recent.tokens_per_s[tick.role]);

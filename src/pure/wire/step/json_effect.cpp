@@ -243,8 +243,11 @@ void json_fields(auto& field, Is<DispatcherResult> auto& d) {
 void json_fields(auto& field, Is<BatchResult> auto& b) {
     field("state", b.state, FieldRule::required);
     field("spare", b.spare);
+    field("requests_per_s", b.rps);
+    field("input_tokens_per_s", b.input_tokens_per_s);
     field("tokens_per_s", b.tokens_per_s);
     field("load", b.load);
+    field("prefill_load", b.prefill_load, FieldRule::if_set);
     field("dispatchers", b.dispatchers);
 }
 

@@ -352,7 +352,10 @@ void json_fields(auto& field, Is<BatchReported> auto& e) {
     field("osl", e.osl, FieldRule::if_set);
     field("backlog", e.backlog, FieldRule::if_set);
     if (reading<decltype(field)> || e.deadline_in) field("deadline_in_s", e.deadline_in, FieldRule::any_sign);
+    field("cached_isl", e.cached_isl, FieldRule::if_set);
+    field("prepaid", e.prepaid, FieldRule::if_set);
     if constexpr (reading<decltype(field)>) {
+        if (e.cached_isl > e.isl) field.fail("cached_isl", "needs an isl that is at least as large");
         constexpr Seconds year{366.0 * 86'400.0};
         if (e.dispatcher.empty() || e.dispatcher.size() > BatchReported::max_name_bytes)
             field.fail("dispatcher", "must have 1 to 128 bytes");
@@ -467,6 +470,7 @@ Result<BatchReported> read_batch_report(std::string_view body) {
     BatchReported report;
     json_fields(field, report);
     if (std::string problem = field.finish(); !problem.empty()) return failure(std::move(problem));
+    if (report.prepaid) return failure("prepaid: is a setting of the model, not of a dispatcher");
     return report;
 }
 

@@ -107,6 +107,8 @@ ReasonText reason_text(Reason reason) {
                     "the new replicas have measured the load"};
         case batch_deadline:
             return {"a batch backlog needs this count to meet its deadline", "the backlog is done"};
+        case batch_prepaid:
+            return {"a batch backlog uses prepaid GPUs that are free", "it is done, or a load needs them"};
         case batch_draining:
             return {"batch requests still run, and fewer replicas could not carry them", "they have ended"};
         case step_capped: return {"the step size is limited", "the next step is due"};

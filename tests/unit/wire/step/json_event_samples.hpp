@@ -78,7 +78,7 @@ inline std::vector<Event> sample_events() {
         ReplicaLimits{{Replicas{0}, Replicas{4}}, {{"spot", Replicas{2}}}},
         LoadForgotten{},
         BatchReported{"nightly"},
-        BatchReported{"a \"b\"", 12, 2000.5, 300.0, 40'000, Seconds{-7.5}},
+        BatchReported{"a \"b\"", 12, 2000.5, 300.0, 40'000, Seconds{-7.5}, 1500.0, true},
         LoadForgotten{at_seconds(60.0), at_seconds(7200.5)},
         ForecastWarmed{},
         ForecastWarmed{{traffic, quiet}},

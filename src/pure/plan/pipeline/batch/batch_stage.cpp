@@ -33,17 +33,13 @@ double ramp_step(double whole, const RequestPrice& price, const RoleOutcome& ent
     return std::min(prompts, whole * max_step_s / std::clamp(price.seconds, shortest_ramp_s, longest_ramp_s));
 }
 
-bool has_deadline(const Dispatcher& d, TimePoint now) {
-    return d.deadline > now && d.backlog > 0 && d.trusted(now);
-}
-
 // `in_reach` is the share of the needed rate that the role can get.
 DispatcherResult with_end(const Dispatcher& d, double in_reach, TimePoint now) {
     constexpr double longest_s = 1e9;
     DispatcherResult out = d.result(now);
     if (!(d.backlog > 0)) return out;
     double end_s = ratio(d.remaining(), d.rps, HUGE_VAL);
-    if (has_deadline(d, now)) {
+    if (d.has_deadline(now)) {
         const double left_s = out.deadline_in->count();
         // More replicas do not help a dispatcher that leaves its lease unused.
         if (d.uses_lease())
@@ -88,17 +84,19 @@ bool BatchStage::deduct(PerRole<Work>& work, const Pricing& pricing, TimePoint n
     PerRole<double> granted;  // engine-seconds
     double growth = 0.0;
     double decoding_s = 0.0;
-    tokens_per_s_ = 0.0;
+    served_ = {};
     for (Dispatcher& d : dispatchers_) {
         const Dispatcher::Held held = d.close(now);
-        const std::optional<RequestPrice> price = price_of(d.isl, d.osl, passes_, pricing);
+        const std::optional<RequestPrice> price = price_of(d.lengths, passes_, pricing);
         if (!price) continue;
         const double requests = held.request_s / price->seconds;
         for (const Role role : pricing.roles)
             granted[role] += requests * price->work[role] + held.growth * price->prompt_work[role];
         growth += held.growth;
         decoding_s += requests * price->decode_s;
-        tokens_per_s_ += ratio(requests * price->tokens, elapsed);
+        served_.requests += ratio(requests, elapsed);
+        served_.input_tokens += ratio(requests * price->input_tokens, elapsed);
+        served_.tokens += ratio(requests * price->tokens, elapsed);
         d.measure(requests, price->seconds, elapsed);
     }
     const double decoding = ratio(work.decode.decode_time, elapsed);
@@ -189,16 +187,7 @@ double BatchStage::plan_deadlines(const Prices& prices, const PerRole<RoleOutcom
         const RoleTick& tick = outcomes[role].facts->tick;
         BacklogLoad backlogs;
         for (std::size_t i = 0; i < prices.size(); ++i) {
-            const Dispatcher& d = dispatchers_[i];
-            if (!prices[i] || !has_deadline(d, tick.now)) continue;
-            const double work = d.remaining() * prices[i]->work[role];
-            const double left_s = (*d.deadline - tick.now).count();
-            const double working_s = working_time_s(left_s, prices[i]->seconds, tick.startup.count());
-            backlogs.shortest_working_s = std::min(backlogs.shortest_working_s, working_s);
-            backlogs.planned += work / working_s;
-            backlogs.least += work / std::max(left_s, max_step_s);
-            backlogs.running +=
-                std::max(d.rps, d.granted_at(tick.now) / prices[i]->seconds) * prices[i]->work[role];
+            if (const auto& price = prices[i]) backlogs.add(dispatchers_[i], *price, tick);
         }
         RoleState& own = roles_[role];
         in_reach =
@@ -212,34 +201,44 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
     const Role entry = pricing.roles.front();
     const RoleTick& tick = outcomes[entry].facts->tick;
     std::erase_if(dispatchers_, [&](const Dispatcher& d) { return tick.now - d.reported_at > absence; });
-    const std::optional<RequestPrice> usual = price_of({}, {}, passes_, pricing);
-    BatchResult out{.state = state_of(outcomes, pricing, config), .tokens_per_s = tokens_per_s_};
+    const std::optional<RequestPrice> usual = price_of({}, passes_, pricing);
+    BatchResult out{.state = state_of(outcomes, pricing, config),
+                    .rps = served_.requests,
+                    .input_tokens_per_s = served_.input_tokens,
+                    .tokens_per_s = served_.tokens};
     if (!usual && out.state == SpareState::open) out.state = SpareState::load_unknown;
     check_.follow_leases(out.state == SpareState::open, out.state == SpareState::scale_down);
 
     Prices prices;
     double longest_s = 0.0;
     for (const Dispatcher& d : dispatchers_) {
-        const auto& price = prices.emplace_back(price_of(d.isl, d.osl, passes_, pricing));
-        if (price && d.deadline) longest_s = std::max(longest_s, price->seconds);
+        const auto& price = prices.emplace_back(price_of(d.lengths, passes_, pricing));
+        if (price && (d.deadline || d.prepaid)) longest_s = std::max(longest_s, price->seconds);
     }
     PerRole<double> room;
     for (const Role role : pricing.roles) {
         const Facts& facts = *outcomes[role].facts;
         RoleState& own = roles_[role];
-        if (facts.demand.measured)
-            own.deadlines.measure(peak_within(longest_s, facts, config), facts.work.elapsed);
+        if (facts.demand.measured) {
+            const auto needed = static_cast<double>(facts.needed.value_or(Replicas{0}).count());
+            own.deadlines.measure(
+                peak_within(longest_s, facts, config),
+                own.caution.usable_share() * load_within_targets(needed * facts.tick.ranks, facts.capacity),
+                facts.work.elapsed);
+        }
         if (out.state == SpareState::open)
             room[role] = own.caution.usable_share() *
                          load_within_targets(outcomes[role].staying_engines(), facts.capacity);
         out.load += own.load / facts.tick.ranks;
+        if (role == Role::prefill) out.prefill_load = out.load;
     }
+    const double utilization = ratio(room.decode, outcomes.decode.staying_engines());
     // The requests of this price that fill the spare capacity.
     const auto whole_of = [&](const std::optional<RequestPrice>& price) {
         double requests = price ? most_requests : 0.0;
         for (const Role role : price ? pricing.roles : std::span<const Role>{}) {
             const double spare = room[role] - peak_within(price->seconds, *outcomes[role].facts, config);
-            requests = std::min(requests, ratio(std::max(0.0, spare), price->place[role]));
+            requests = std::min(requests, ratio(std::max(0.0, spare), price->place(role, utilization)));
         }
         return requests;
     };
@@ -255,7 +254,7 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
         const double step = ramp_step(wish.whole, *prices[i], outcomes[entry], pricing.meters[entry]->cost());
         wish.wanted = wish.held + std::min(std::ceil(step / static_cast<double>(active)),
                                            static_cast<double>(d.backlog.value_or(INT64_MAX)));
-        if (has_deadline(d, tick.now))
+        if (d.has_deadline(tick.now))
             wish.due =
                 d.remaining() * prices[i]->seconds /
                 working_time_s((*d.deadline - tick.now).count(), prices[i]->seconds, tick.startup.count());

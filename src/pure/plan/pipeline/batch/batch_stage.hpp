@@ -37,7 +37,7 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(dispatchers_, roles_, passes_, tokens_per_s_, check_);
+        a(dispatchers_, roles_, passes_, served_, check_);
     }
 
 private:
@@ -53,6 +53,16 @@ private:
             a(load, recent, window_granted, window_all, caution, deadlines);
         }
     };
+    // Per second, by the granted requests.
+    struct Served {
+        double requests = 0.0;
+        double input_tokens = 0.0;
+        double tokens = 0.0;
+        template <class Archive>
+        void archive(Archive& a) {
+            a(requests, input_tokens, tokens);
+        }
+    };
     using Prices = std::vector<std::optional<RequestPrice>>;  // of the dispatchers
 
     [[nodiscard]] SpareState state_of(const PerRole<RoleOutcome>&, const Pricing&, const PlannerConfig&);
@@ -61,7 +71,7 @@ private:
     std::vector<Dispatcher> dispatchers_;  // in the order of their first reports
     PerRole<RoleState> roles_;
     RecentPasses passes_;
-    double tokens_per_s_ = 0.0;
+    Served served_;
     ReportCheck check_;
 };
 

@@ -1,5 +1,9 @@
 #include "plan/pipeline/batch/deadline.hpp"
 
+#include <numeric>
+
+#include "plan/pipeline/batch/quiet_hours.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -16,23 +20,67 @@ double working_time_s(double left_s, double request_s, double startup_s) {
                     (1.0 - slack_share) * left_s - 2.0 * startup_s - last_request_factor * request_s);
 }
 
-void DeadlinePlan::measure(double peak, double elapsed_s) {
+void BacklogLoad::add(const Dispatcher& d, const RequestPrice& price, const RoleTick& tick) {
+    const bool eager = d.prepaid && d.has_backlog(tick.now) && !d.expired(tick.now) && d.uses_lease();
+    if (!eager && !d.has_deadline(tick.now)) return;
+    const double work = d.remaining() * price.work[tick.role];
+    running += std::max(d.rps, d.granted_at(tick.now) / price.seconds) * price.work[tick.role];
+    if (eager) prepaid += work / std::max(peak_window_s, 2.0 * tick.startup.count());
+    if (!d.has_deadline(tick.now)) return;
+    const double left_s = (d.deadline.value_or(tick.now) - tick.now).count();
+    const double working_s = working_time_s(left_s, price.seconds, tick.startup.count());
+    shortest_working_s = std::min(shortest_working_s, working_s);
+    least_slack_s = std::min(least_slack_s, left_s - working_s);
+    planned += work / working_s;
+    least += work / std::max(left_s, max_step_s);
+}
+
+void DeadlinePlan::measure(double peak, double room, double elapsed_s) {
     measured_s_ = std::min(peak_window_s, measured_s_ + elapsed_s);
-    peak_ += (peak - peak_) * std::min(1.0, ratio(elapsed_s, measured_s_));
+    const double weight = std::min(1.0, ratio(elapsed_s, measured_s_));
+    peak_ += (peak - peak_) * weight;
+    room_ += (room - room_) * weight;
+}
+
+// A small step beyond its replicas outranks no reserve that another model holds. After a refusal it rests, so
+// that the model does not count as short of GPUs.
+void DeadlinePlan::use_prepaid_gpus(double wanted, const RoleOutcome& outcome) {
+    constexpr double patience_s = 30.0;  // a shared budget has answered by then
+    constexpr std::int64_t replicas_per_step = 4;
+    prepaid_rest_s_ = std::max(0.0, prepaid_rest_s_ - outcome.facts->work.elapsed);
+    if (refused_s_ >= patience_s && need_.prepaid > outcome.replicas) {
+        need_.prepaid = outcome.replicas;
+        prepaid_rest_s_ = peak_window_s;
+    } else if (prepaid_rest_s_ <= 0.0 && refused_s_ <= 0.0) {
+        const Replicas step{std::max<std::int64_t>(1, outcome.replicas.count() / replicas_per_step)};
+        need_.prepaid =
+            std::max(need_.prepaid, std::min(Replicas{std::llround(wanted)}, outcome.replicas + step));
+    }
+    need_.prepaid = wanted > 0.0 && outcome.bounded ? std::min(need_.prepaid, outcome.most) : Replicas{0};
 }
 
 double DeadlinePlan::plan(const BacklogLoad& backlogs, const RoleOutcome& outcome, double usable_share) {
-    if (backlogs.planned <= 0.0) {
-        need_ = {};
-        return 1.0;
-    }
     const RoleTick& tick = outcome.facts->tick;
     const Capacity& capacity = outcome.facts->capacity;
-    const auto replicas_with = [&](double load) {
-        return std::min(capacity.engines_for((peak_ + load) / usable_share) / tick.ranks, most_replicas);
-    };
+    const double elapsed_s = outcome.facts->work.elapsed;
     // Dispatchers must use what they have before they get much more.
-    const double wanted = replicas_with(std::min(backlogs.planned, 2.0 * backlogs.running + tick.ranks));
+    const auto replicas_with = [&](double load) {
+        if (load <= 0.0) return 0.0;
+        const double usable = std::min(load, 2.0 * backlogs.running + tick.ranks);
+        return std::min(capacity.engines_for((peak_ + usable) / usable_share) / tick.ranks, most_replicas);
+    };
+    refused_s_ = outcome.refused ? refused_s_ + elapsed_s : 0.0;
+    use_prepaid_gpus(replicas_with(backlogs.prepaid), outcome);
+    if (backlogs.planned <= 0.0) {
+        need_ = {.prepaid = need_.prepaid};
+        waited_s_ = 0.0;
+        return 1.0;
+    }
+    if (outcome.refused && need_.replicas > outcome.replicas) waited_s_ += elapsed_s;
+
+    const std::vector<double> rises = hourly_rises(outcome.yesterday, backlogs.shortest_working_s);
+    const double wanted =
+        replicas_with(first_hour_load(rises, backlogs.planned, std::max(0.0, room_ - peak_)));
     const auto ordered = static_cast<double>(need_.replicas.count());
     if (wanted > ordered) need_.replicas = Replicas{std::max(1LL, std::llround(wanted))};
     // A scale-down pauses the leases, for which the last minutes have no time.
@@ -42,12 +90,15 @@ double DeadlinePlan::plan(const BacklogLoad& backlogs, const RoleOutcome& outcom
 
     const auto share_with = [&](Replicas count) {
         const double engines = static_cast<double>(count.count()) * tick.ranks;
-        return ratio(std::max(0.0, usable_share * load_within_targets(engines, capacity) - peak_),
-                     backlogs.least, 1.0);
+        const double room = usable_share * load_within_targets(engines, capacity);
+        const double sum = std::accumulate(rises.begin(), rises.end(), 0.0, [&](double before, double rise) {
+            return before + std::max(0.0, room - std::max(0.0, peak_ + rise));
+        });
+        return ratio(sum / static_cast<double>(rises.size()), backlogs.least, 1.0);
     };
     // A backlog that cannot end in time takes no GPU that the load of another model needs.
-    const Replicas least{std::llround(replicas_with(backlogs.least))};
-    need_.urgent = share_with(outcome.most) >= 1.0 && least >= need_.replicas ? need_.replicas : Replicas{0};
+    const bool urgent = waited_s_ >= backlogs.least_slack_s / 2.0 && share_with(outcome.most) >= 1.0;
+    need_.urgent = urgent ? need_.replicas : Replicas{0};
     return share_with(outcome.refused ? outcome.replicas : outcome.most);
 }
 

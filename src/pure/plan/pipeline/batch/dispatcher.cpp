@@ -41,8 +41,8 @@ void Dispatcher::report(const BatchReported& e, TimePoint now) {
     counted_at = reported_at = now;
     told = limit;
     in_flight = std::llround(count);
-    isl = e.isl;
-    osl = e.osl;
+    lengths = {e.isl, e.cached_isl, e.osl};
+    prepaid = e.prepaid;
     backlog = e.backlog;
     deadline = e.deadline_in ? std::optional{now + *e.deadline_in} : std::nullopt;
 }

@@ -7,6 +7,7 @@
 
 #include "core/event.hpp"
 #include "core/stages.hpp"
+#include "plan/pipeline/batch/price.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -27,6 +28,8 @@ struct Dispatcher {
     [[nodiscard]] bool expired(TimePoint now) const { return now - reported_at > BatchReported::lease_time; }
     [[nodiscard]] bool trusted(TimePoint now) const { return !distrusted_until || now >= *distrusted_until; }
     [[nodiscard]] bool may_lease(TimePoint now) const { return !expired(now) && trusted(now); }
+    [[nodiscard]] bool has_backlog(TimePoint now) const { return backlog > 0 && trusted(now); }
+    [[nodiscard]] bool has_deadline(TimePoint now) const { return deadline > now && has_backlog(now); }
     [[nodiscard]] double granted_at(TimePoint now) const { return expired(now) ? 0.0 : granted; }
     // The requests that it has yet to finish, where a running one counts half.
     [[nodiscard]] double remaining() const {
@@ -38,14 +41,15 @@ struct Dispatcher {
 
     template <class Archive>
     void archive(Archive& a) {
-        a(name, in_flight, isl, osl, backlog, deadline, reported_at, limit, told, granted, excess, within_at,
-          distrusted_until, request_s, rps, measured_s, unused_s, held_s, counted_at, closed_granted);
+        a(name, in_flight, lengths, prepaid, backlog, deadline, reported_at, limit, told, granted, excess,
+          within_at, distrusted_until, request_s, rps, measured_s, unused_s, held_s, counted_at,
+          closed_granted);
     }
 
     std::string name;
     std::int64_t in_flight = 0;
-    std::optional<double> isl{};
-    std::optional<double> osl{};
+    RequestLengths lengths{};
+    bool prepaid = false;
     std::optional<std::int64_t> backlog{};
     std::optional<TimePoint> deadline{};
     TimePoint reported_at{};

@@ -14,8 +14,14 @@ double full_pass_s(const Cost& cost) {
 
 }  // namespace
 
-std::optional<RequestPrice> price_of(std::optional<double> isl, std::optional<double> osl,
-                                     const RecentPasses& recent, const Pricing& pricing) {
+// The present speed would be wrong: a rise of the load slows the engines, and would make a place look cheap.
+double RequestPrice::place(Role role, double utilization) const {
+    const double busy = std::clamp(utilization, 0.0, 1.0) * (1.0 - ratio(idle_decode_s, full_decode_s, 1.0));
+    return ratio(work[role], prompt_s + ratio(idle_decode_s, 1.0 - busy, full_decode_s));
+}
+
+std::optional<RequestPrice> price_of(const RequestLengths& lengths, const RecentPasses& recent,
+                                     const Pricing& pricing) {
     const auto priced = [&](Role role) {
         return pricing.meters[role]->cost().known && pricing.meters[role]->cost().per_request > 0.0;
     };
@@ -28,13 +34,19 @@ std::optional<RequestPrice> price_of(std::optional<double> isl, std::optional<do
     const double usual_osl = decode.decode_passes * pricing.tokens_per_pass;
     const double usual_isl =
         std::max(1.0, entry.prompt_tokens > 0.0 ? entry.prompt_tokens : recent.context - usual_osl / 2.0);
-    const double prompt = std::clamp(isl.value_or(usual_isl), 1.0, most_tokens);
+    const auto& [isl, cached_isl, osl] = lengths;
     RequestPrice price;
+    price.input_tokens =
+        std::min(isl.value_or(ratio(usual_isl, entry.computed_share, usual_isl)), most_tokens);
+    const double cached = cached_isl.value_or((1.0 - entry.computed_share) * price.input_tokens);
+    const double prompt = std::max(1.0, isl ? price.input_tokens - cached : usual_isl);
     price.tokens = std::clamp(osl.value_or(usual_osl), 1.0, most_tokens);
     const double passes = price.tokens / pricing.tokens_per_pass;
     price.prompt_s = entry.overhead * entry.prompt_s * prompt / usual_isl;
     price.decode_s = passes * std::max(recent.seconds, decode.overhead * decode.best.pass);
     price.seconds = price.prompt_s + price.decode_s;
+    price.full_decode_s = passes * full_pass_s(decode);
+    price.idle_decode_s = std::min(price.full_decode_s, passes * decode.overhead * decode.best.pass);
 
     for (const Role role : pricing.roles) {
         const Meter& meter = *pricing.meters[role];
@@ -46,13 +58,8 @@ std::optional<RequestPrice> price_of(std::optional<double> isl, std::optional<do
             isl || osl ? ratio(predicted(prompt, price.tokens), predicted(usual_isl, usual_osl), 1.0) : 1.0;
         const Cost& cost = meter.cost();
         const double work = price.work[role] = size * cost.per_request;
-        if (role == Role::prefill) {
-            price.prompt_work[role] = work;
-            price.place[role] = ratio(work, price.seconds);
-        } else {
-            price.prompt_work[role] = std::min(work, cost.overhead * cost.per_token * prompt);
-            price.place[role] = ratio(work, price.prompt_s + passes * full_pass_s(cost));
-        }
+        price.prompt_work[role] =
+            role == Role::prefill ? work : std::min(work, cost.overhead * cost.per_token * prompt);
     }
     return price.seconds > 0.0 ? std::optional{price} : std::nullopt;
 }

@@ -26,19 +26,36 @@ struct RecentPasses {
     }
 };
 
+// As in BatchReported.
+struct RequestLengths {
+    std::optional<double> isl{};
+    std::optional<double> cached_isl{};
+    std::optional<double> osl{};
+    template <class Archive>
+    void archive(Archive& a) {
+        a(isl, cached_isl, osl);
+    }
+};
+
 struct RequestPrice {
+    // The load of keeping one such request in flight, while the decode engines have this share of their
+    // limit.
+    [[nodiscard]] double place(Role, double utilization) const;
+
     PerRole<double> work;         // engine-seconds
     PerRole<double> prompt_work;  // the part of that for its prompt
-    PerRole<double> place;        // the load of keeping one such request in flight while the engines are full
     double seconds = 0.0;         // that it lasts at the present speed,
     double decode_s = 0.0;        // and after its first token
     double prompt_s = 0.0;        // on an idle engine
     double tokens = 0.0;          // of output
+    double input_tokens = 0.0;
+    double idle_decode_s = 0.0;  // `decode_s` on an idle engine,
+    double full_decode_s = 0.0;  // and on one at its limit
 };
 
 // Empty until every role has served requests, and without a role that decodes. A length that is not given is
 // that of the recent requests.
-[[nodiscard]] std::optional<RequestPrice> price_of(std::optional<double> isl, std::optional<double> osl,
-                                                   const RecentPasses&, const Pricing&);
+[[nodiscard]] std::optional<RequestPrice> price_of(const RequestLengths&, const RecentPasses&,
+                                                   const Pricing&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,6 +1,8 @@
 // How much load does a role have room for, beside the load that it must serve in time?
 #pragma once
 
+#include <span>
+
 #include "plan/pipeline/decide/facts.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -9,9 +11,11 @@ namespace dynaplan::plan::pipeline {
 struct RoleOutcome {
     const Facts* facts = nullptr;
     Replicas replicas{};
-    Replicas most{};        // that the maximum and the safety limit allow
-    bool refused = false;   // it has asked for more, in vain
-    bool draining = false;  // a scale-down waits for batch requests
+    Replicas most{};                     // that the maximum and the safety limit allow
+    bool refused = false;                // it has asked for more, in vain
+    bool draining = false;               // a scale-down waits for batch requests
+    bool bounded = false;                // by a budget or a maximum
+    std::span<const float> yesterday{};  // as forecast::Calendar::yesterday() has it
 
     // Those that serve now and will go on doing so.
     [[nodiscard]] double staying_engines() const {

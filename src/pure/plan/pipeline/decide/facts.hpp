@@ -38,10 +38,11 @@ struct Measurement : Reports {
 // The replicas that finish the backlogs of batch work in time, beside the load.
 struct DeadlineNeed {
     Replicas replicas{};
-    Replicas urgent{};  // of those, the ones that it takes if no time is left over
+    Replicas urgent{};   // of those, the ones that rank as load, because no time is left over
+    Replicas prepaid{};  // that backlogs may use whatever their deadlines
     template <class Archive>
     void archive(Archive& a) {
-        a(replicas, urgent);
+        a(replicas, urgent, prepaid);
     }
 };
 

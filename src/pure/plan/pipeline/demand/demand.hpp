@@ -66,6 +66,7 @@ public:
     void leave_out(double from_ago_s, double until_ago_s) { patterns_.leave_out(from_ago_s, until_ago_s); }
     // Of the last days, as a mean of minutes.
     [[nodiscard]] double highest_load() const { return patterns_.days.highest(); }
+    [[nodiscard]] const forecast::Calendar& calendar() const { return patterns_.calendar; }
     [[nodiscard]] double request_load() const { return request_cost_.load; }
     [[nodiscard]] LastLoad& last_load() { return last_load_; }
     [[nodiscard]] const LastLoad& last_load() const { return last_load_; }
