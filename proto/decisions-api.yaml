@@ -408,8 +408,9 @@ paths:
               properties:
                 dispatcher: {type: string, description: "Its name, in at most 128 bytes. Each process needs its own."}
                 in_flight: {type: integer, minimum: 0}
-                isl: {type: number, description: "The mean input tokens of a request, without cached ones."}
-                osl: {type: number, description: "The mean output tokens. Both default to those of the model's recent requests."}
+                isl: {type: number, description: The mean input tokens of a request.}
+                cached_isl: {type: number, description: "Those in the prefix cache. By default, the share that recent requests had."}
+                osl: {type: number, description: "The mean output tokens. This and isl default to those of the model's recent requests."}
                 backlog: {type: integer, minimum: 0, description: Requests that are not sent yet.}
                 deadline_in_s: {type: number, description: "For the backlog, within a year. Negative once it has passed."}
             example: {dispatcher: nightly, in_flight: 12, isl: 2000, osl: 500, backlog: 40000, deadline_in_s: 28800}
@@ -889,8 +890,11 @@ components:
       properties:
         state: {$ref: '#/components/schemas/SpareState'}
         spare: {type: integer, description: "Further requests of the model's mean size that may be in flight."}
-        tokens_per_s: {type: number, description: The output of the requests within leases.}
-        load: {type: number, description: "Their work, in replicas."}
+        requests_per_s: {type: number, description: Of the requests within leases.}
+        input_tokens_per_s: {type: number}
+        tokens_per_s: {type: number, description: Their output.}
+        load: {type: number, description: "Their work, in replicas of all roles."}
+        prefill_load: {type: number}
         dispatchers:
           type: array
           items:
@@ -924,6 +928,9 @@ components:
         requests_in_time: {type: number, nullable: true}
         attainment: {type: number, nullable: true}
         tokens: {type: number, nullable: true}
+        batch_tokens: {type: number, nullable: true, description: The part of the tokens for batch work within leases.}
+        useful_ratio: {type: number, nullable: true, description: The share of the GPU time that the work would fill within the targets.}
+        batch_ratio: {type: number, nullable: true, description: The part of that share for batch work.}
         fixed_gpu_hours: {type: number, nullable: true}
         saved_gpu_hours: {type: number, nullable: true}
         saved_gpu_hours_ratio: {type: number, nullable: true}
@@ -964,7 +971,7 @@ components:
         advice_reliable: {type: boolean}
         marks:
           type: array
-          items: {type: string, enum: [below_setting, attainment_unknown, too_short, coarse, advice_below_setting, advice_too_short, advisory, paused]}
+          items: {type: string, enum: [below_setting, attainment_unknown, too_short, coarse, advice_below_setting, advice_too_short, advisory, paused, backlog]}
         baseline_hours: {type: number, nullable: true, description: The time of the baseline_ and real_ amounts. These keys are null before a day. The total sums the other rows.}
         baseline_gpu_hours: {type: number, nullable: true}
         baseline_gpu_hours_low: {type: number, nullable: true, description: Below baseline_gpu_hours_high if the baseline is a range.}

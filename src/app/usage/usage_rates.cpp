@@ -150,9 +150,27 @@ void add_requests(const DiagnosticsReport& report, Mode mode, usage::Rates& rate
         osl = std::max(osl, why.stages->demand.osl.value_or(0.0));
     }
     const MeasuredOutcomes measured = report.measured.value_or(MeasuredOutcomes{});
+    const BatchResult batch = report.batch.value_or(BatchResult{});
+    rates.requests += amount(batch.rps);
     if (measured.attainment && measured.window > Seconds{0.0})
         rates.requests = amount(measured.requests / measured.window.count());
     rates.tokens = amount(amount(rates.requests - measured.rejected_rps.value_or(0.0)) * (isl + osl));
+    // The mean lengths include batch requests.
+    rates.batch_tokens = amount(batch.input_tokens_per_s + batch.tokens_per_s);
+    rates.tokens = std::max(rates.tokens, rates.batch_tokens);
+}
+
+double batch_load_of(const DiagnosticsReport& report, Role role) {
+    if (!report.batch) return 0.0;
+    return role == Role::prefill ? report.batch->prefill_load
+                                 : report.batch->load - report.batch->prefill_load;
+}
+
+// No baseline would have run the replicas that a backlog claims.
+bool is_sized_for_backlog(const RoleWhy& why) {
+    if (!why.stages) return false;
+    const Reason reason = why.stages->recommend.reason;
+    return reason == Reason::batch_deadline || reason == Reason::batch_prepaid;
 }
 
 }  // namespace
@@ -180,6 +198,9 @@ std::optional<usage::Rates> rates_of(const runtime::Service& service, const Pric
         const double units = add_role(parts, why, rates.role[role], rates);
         set_load(why, curable_rejections(*report, why), units, config, rates.role[role]);
         set_limits(role, service.planner(), rates.role[role]);
+        rates.role[role].batch_load = amount(batch_load_of(*report, role) * units);
+        if (is_sized_for_backlog(why) && rates.control == backtest::Control::planner)
+            rates.control = backtest::Control::backlog;
         if (service.planner().paused(role)) rates.control = backtest::Control::operator_order;
     }
     if (!rates.cost_per_hour) rates.role.prefill.replica_price = rates.role.decode.replica_price = 0.0;
@@ -190,7 +211,7 @@ std::optional<usage::Rates> rates_of(const runtime::Service& service, const Pric
     if (down) rates.attainment = rejects && !config.measure_only ? std::optional{0.0} : std::nullopt;
     if (down && rejects) {
         rates.requests = amount(report->measured->rejected_rps.value_or(0.0));
-        rates.tokens = 0.0;
+        rates.tokens = rates.batch_tokens = 0.0;
     }
     return rates;
 }

@@ -70,6 +70,11 @@ void add_usage_metrics(observe::Exposition& out, const UsageMeter& meter) {
     out.sample(meter.unjudged_requests(), {{"result", "unknown"}});
     out.counter("dynaplan_usage_tokens_total", "Input and output tokens.");
     out.sample(totals.tokens);
+    out.counter("dynaplan_usage_batch_tokens_total", "The part of those for batch work within leases.");
+    out.sample(totals.batch_tokens);
+    out.counter("dynaplan_usage_useful_gpu_seconds_total",
+                "GPU time that the work would fill within the targets.");
+    out.sample(totals.useful_gpu_s);
     const std::optional<usage::Rates>& rates = meter.rates();
     out.gauge("dynaplan_gpus", "GPUs that the replicas hold.");
     if (rates) out.sample(rates->gpus);

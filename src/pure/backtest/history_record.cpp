@@ -56,7 +56,7 @@ bool read_step(wire::ByteCursor& in, Step& step) {
     step.control = static_cast<Control>(control);
     if (const auto missed = in.fixed<std::uint16_t>(); missed != unjudged)
         step.missed = missed / missed_parts;
-    bool sound = step.seconds <= step_s && step.control <= Control::operator_order && !(step.missed > 1.0);
+    bool sound = step.seconds <= step_s && step.control <= Control::backlog && !(step.missed > 1.0);
     for (double* amount : {&step.gpus, &step.cost_per_hour, &step.role.prefill.load, &step.role.prefill.ready,
                            &step.role.decode.load, &step.role.decode.ready}) {
         *amount = read_f24(in);
@@ -68,7 +68,9 @@ bool read_step(wire::ByteCursor& in, Step& step) {
 }  // namespace
 
 std::string encode_record(const Block& block) {
-    std::string out = wire::begin_ring_record(history_magic, history_version);
+    const bool has_backlog = std::ranges::count(block.steps, Control::backlog, &Step::control) > 0;
+    std::string out =
+        wire::begin_ring_record(history_magic, has_backlog ? backlog_history_version : history_version);
     wire::put_fixed(out, static_cast<std::uint32_t>(block.index));
     put_amount(out, block.counted_until - static_cast<double>(block.index) * block_s);
     put_amount(out, block.terms.attainment);
@@ -82,6 +84,8 @@ std::string encode_record(const Block& block) {
 
 tl::expected<Block, wire::NoRecord> decode_record(std::string_view bytes) {
     auto in = wire::open_ring_record(bytes, history_magic, history_version);
+    if (!in && in.error() == wire::NoRecord::newer_version)
+        in = wire::open_ring_record(bytes, history_magic, backlog_history_version);
     if (!in) return tl::unexpected{in.error()};
     bool sound = true;
     const auto read_up_to = [&](double most) {

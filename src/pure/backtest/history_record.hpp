@@ -13,6 +13,8 @@
 namespace dynaplan::backtest {
 
 inline constexpr std::uint16_t history_version = 1;
+// Only of a block with Control::backlog, which version 1 lacks.
+inline constexpr std::uint16_t backlog_history_version = 2;
 inline constexpr std::int64_t history_days = 32;
 inline constexpr std::int64_t blocks_per_day = 288;
 

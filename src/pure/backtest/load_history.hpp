@@ -16,7 +16,7 @@ inline constexpr std::size_t steps_per_block = 20;
 inline constexpr double block_s = step_s * steps_per_block;
 
 // Who sized the fleet. A step that had several gets the last of them in this list.
-enum class Control : std::uint8_t { planner, others, operator_order };
+enum class Control : std::uint8_t { planner, others, operator_order, backlog };
 
 // In replicas. With pools, those of one pool are the unit.
 struct RoleLoad {

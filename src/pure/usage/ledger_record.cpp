@@ -6,6 +6,14 @@ namespace {
 
 constexpr std::string_view magic = "DPLG";
 constexpr std::array role_members{&RoleUsage::shortfall, &RoleUsage::replica_gpu_s, &RoleUsage::replica_cost};
+constexpr std::size_t work_bytes = sizeof work_version + work_members.size() * sizeof(float);
+
+// A record of an earlier release can be too full.
+bool has_room_for_work(const Hour& hour) {
+    constexpr std::size_t level_bytes = 2 * sizeof(float);
+    const std::size_t levels = hour.role.prefill.need.size() + hour.role.decode.need.size();
+    return (2 * Hour::max_levels - levels) * level_bytes >= work_bytes;
+}
 
 bool is_amount(double value) {
     constexpr double most = 1e30;  // sums stay finite
@@ -16,6 +24,7 @@ bool is_sound(const Hour& hour) {
     const double counted = hour.counted_until - static_cast<double>(hour.index) * hour_s;
     bool sound = counted >= 0.0 && counted <= hour_s;
     for (const auto member : totals_members) sound = sound && is_amount(hour.totals.*member);
+    for (const auto member : work_members) sound = sound && is_amount(hour.totals.*member);
     for (const Role role : all_roles) {
         for (const auto member : role_members) sound = sound && is_amount(hour.role[role].*member);
         for (const NeedLevel& level : hour.role[role].need)
@@ -40,6 +49,10 @@ std::string encode_record(const Hour& hour) {
             wire::put_f32(out, level.seconds);
         }
     }
+    if (has_room_for_work(hour)) {
+        wire::put_fixed(out, work_version);
+        for (const auto member : work_members) wire::put_f32(out, hour.totals.*member);
+    }
     return wire::seal_ring_record(std::move(out));
 }
 
@@ -60,6 +73,9 @@ tl::expected<Hour, wire::NoRecord> decode_record(std::string_view bytes) {
     for (const Role role : all_roles) {
         for (const auto member : role_members) hour.role[role].*member = in.f64();
         for (NeedLevel& level : hour.role[role].need) level = {wire::read_f32(in), wire::read_f32(in)};
+    }
+    if (has_room_for_work(hour) && in.fixed<std::uint16_t>() == work_version) {
+        for (const auto member : work_members) hour.totals.*member = wire::read_f32(in);
     }
     if (!is_sound(hour)) return damaged;
     return hour;

@@ -13,6 +13,7 @@
 namespace dynaplan::usage {
 
 inline constexpr std::uint16_t ledger_version = 1;
+inline constexpr std::uint16_t work_version = 1;  // of the last part of a record, which older ones lack
 inline constexpr std::int64_t kept_days = 400;
 inline constexpr std::int64_t ledger_records = (kept_days + 1) * 24;
 

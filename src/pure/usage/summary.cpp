@@ -96,7 +96,7 @@ void mark_saving(Summary& summary, const Series& compared) {
 
 std::string_view to_string(Mark mark) {
     return enum_name(mark, {"below_setting", "attainment_unknown", "too_short", "coarse",
-                            "advice_below_setting", "advice_too_short", "advisory", "paused"});
+                            "advice_below_setting", "advice_too_short", "advisory", "paused", "backlog"});
 }
 
 bool Summary::is_reliable() const { return marks.empty() || *marks.begin() > Mark::coarse; }
@@ -154,6 +154,9 @@ Summary summarize(const Hours& hours, const backtest::History& history, const st
     if (summary.advised_s > noticed_s) summary.marks.insert(Mark::advisory);
     if (PeriodSeries{hours, history, Control::operator_order}.series().seconds() > noticed_s)
         summary.marks.insert(Mark::paused);
+    if (summary.totals.batch_tokens > 0.0 &&
+        PeriodSeries{hours, history, Control::backlog}.series().seconds() > noticed_s)
+        summary.marks.insert(Mark::backlog);
     return summary;
 }
 

@@ -22,7 +22,8 @@ enum class Mark : std::uint8_t {
     advice_below_setting,  // and these the advice
     advice_too_short,
     advisory,
-    paused
+    paused,
+    backlog
 };
 std::string_view to_string(Mark);
 

@@ -35,6 +35,12 @@ void write_totals(wire::JsonWriter& w, const Totals& totals) {
     w.member_or_null("tokens", known_if(any, std::round(totals.tokens)));
 }
 
+void write_work(wire::JsonWriter& w, const Totals& totals) {
+    w.member_or_null("useful_ratio", share_of(totals.useful_gpu_s, totals.measured_gpu_s));
+    w.member_or_null("batch_ratio", share_of(totals.batch_gpu_s, totals.measured_gpu_s));
+    w.member_or_null("batch_tokens", known_if(totals.seconds > 0.0, std::round(totals.batch_tokens)));
+}
+
 // `name` is gpu_hours or cost.
 void write_amounts(wire::JsonWriter& w, const std::string& name, const std::string& baseline,
                    const std::string& over, std::optional<double> amount, double saved) {
@@ -66,6 +72,7 @@ std::string note_of(Mark mark, const Summary& summary) {
             return "others scaled it for " + wire::brief(summary.advised_s / hour_s) +
                    " hours of advisory mode, which save nothing";
         case Mark::paused: return "the time of a pause or a pin saves nothing";
+        case Mark::backlog: return "the time in which a batch backlog had replicas of its own saves nothing";
         case Mark::coarse: return "some hours have no load history, so their baselines are rough";
     }
     return {};
@@ -94,6 +101,7 @@ void write_summary(wire::JsonWriter& w, const Summary& summary, double length_s)
     for (const Mark mark : summary.marks) w.value(to_string(mark));
     w.end_array();
     write_saving(w, summary.saving);
+    write_work(w, summary.totals);
 }
 
 void write_what_ifs(wire::JsonWriter& w, const Summary& summary, const std::vector<WhatIf>& asked) {
@@ -180,7 +188,9 @@ void UsageJson::write_hours(const Hours& hours) {
     for (std::int64_t index = period_.first_hour; index <= period_.last_hour(); ++index) {
         const auto found = hours.find(index);
         w_.begin_object().member("from", hour_text(index));
-        write_totals(w_, found != hours.end() ? found->second.totals : Totals{});
+        const Totals totals = found != hours.end() ? found->second.totals : Totals{};
+        write_totals(w_, totals);
+        write_work(w_, totals);
         w_.end_object();
     }
     w_.end_array();

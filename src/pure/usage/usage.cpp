@@ -7,9 +7,7 @@ namespace dynaplan::usage {
 
 namespace {
 
-void add_level(std::vector<NeedLevel>& levels, NeedLevel level) {
-    levels.insert(std::ranges::upper_bound(levels, level.replicas, {}, &NeedLevel::replicas), level);
-    if (levels.size() <= Hour::max_levels) return;
+void merge_closest(std::vector<NeedLevel>& levels) {
     const auto distance = [&levels](std::size_t i) { return levels[i + 1].replicas - levels[i].replicas; };
     std::size_t closest = 0;
     for (std::size_t i = 1; i + 1 < levels.size(); ++i) {
@@ -26,7 +24,34 @@ void add_to_role(RoleUsage& role, const RoleRates& rates, bool compared, double 
     role.replica_cost += rates.replica_price * seconds / hour_s;
     if (!rates.need || !compared) return;
     role.shortfall += std::max(0.0, *rates.need - rates.ready) * seconds;
-    add_level(role.need, {*rates.need, seconds});
+    role.need.insert(std::ranges::upper_bound(role.need, *rates.need, {}, &NeedLevel::replicas),
+                     {*rates.need, seconds});
+}
+
+void limit_levels(Hour& hour) {
+    const bool both = !hour.role.prefill.need.empty() && !hour.role.decode.need.empty();
+    for (const Role role : all_roles) {
+        std::vector<NeedLevel>& levels = hour.role[role].need;
+        while (levels.size() > (both ? Hour::max_levels_of_two_roles : Hour::max_levels))
+            merge_closest(levels);
+    }
+}
+
+// Replicas serve no more than they can, however much arrives.
+void add_work(Totals& totals, const Rates& rates, double seconds) {
+    totals.batch_tokens += rates.batch_tokens * seconds;
+    const auto unknown = [&](Role role) {
+        return rates.role[role].replica_gpus > 0.0 && !rates.role[role].load;
+    };
+    if (std::ranges::any_of(all_roles, unknown)) return;
+    totals.measured_gpu_s += rates.gpus * seconds;
+    for (const Role role : all_roles) {
+        const RoleRates& own = rates.role[role];
+        const double online = std::min(own.load.value_or(0.0), own.ready);
+        const double batch = std::min(own.batch_load, own.ready - online);
+        totals.useful_gpu_s += (online + batch) * own.replica_gpus * seconds;
+        totals.batch_gpu_s += batch * own.replica_gpus * seconds;
+    }
 }
 
 void add_span(Hours& hours, double from, double to, const Rates& rates) {
@@ -45,6 +70,7 @@ void add_span(Hours& hours, double from, double to, const Rates& rates) {
         for (const Role role : all_roles)
             add_to_role(hour.role[role], rates.role[role], rates.control == backtest::Control::planner,
                         seconds);
+        limit_levels(hour);
     }
 }
 
@@ -77,10 +103,12 @@ void Totals::add(const Rates& rates, double duration_s) {
         requests_in_time += *rates.attainment * rates.requests * duration_s;
     }
     tokens += rates.tokens * duration_s;
+    add_work(*this, rates, duration_s);
 }
 
 void Totals::add(const Totals& other) {
     for (const auto member : totals_members) this->*member += other.*member;
+    for (const auto member : work_members) this->*member += other.*member;
 }
 
 double RoleUsage::seconds_with_need() const {
@@ -101,6 +129,7 @@ void record(Hours& hours, const Sample& sample) {
         Rates held{sample.rates.gpus, sample.rates.cost_per_hour};
         held.role = sample.rates.role;
         held.role.prefill.need = held.role.decode.need = std::nullopt;
+        held.role.prefill.load = held.role.decode.load = std::nullopt;
         if (last >= sample.from - longest_restart_s) add_span(hours, last, sample.from, held);
     }
     add_span(hours, sample.from, sample.to, sample.rates);

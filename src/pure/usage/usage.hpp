@@ -25,6 +25,7 @@ struct RoleRates {
     double headroom = 0.0;         // as backtest::RoleTerms has these three
     double minimum = 0.0;
     double maximum = backtest::RoleTerms{}.maximum;
+    double batch_load = 0.0;  // within leases, which `load` leaves out
 };
 
 struct Rates {
@@ -38,6 +39,7 @@ struct Rates {
     backtest::Control control = backtest::Control::planner;
     double attainment_setting = backtest::Terms{}.attainment;
     double startup_s = backtest::Terms{}.startup_s;
+    double batch_tokens = 0.0;  // a part of `tokens`
 };
 
 // Lowers each role's maximum to what this budget leaves beside the load of the other role.
@@ -53,6 +55,10 @@ struct Totals {
     double judged_requests = 0.0;  // those of times with a known attainment
     double requests_in_time = 0.0;
     double tokens = 0.0;
+    double measured_gpu_s = 0.0;  // the part of `gpu_s` with a known load
+    double useful_gpu_s = 0.0;    // the part of that which the work would fill at the targets
+    double batch_gpu_s = 0.0;     // the part of that for batch work
+    double batch_tokens = 0.0;
 
     void add(const Rates&, double duration_s);
     void add(const Totals&);
@@ -61,6 +67,8 @@ struct Totals {
 inline constexpr std::array totals_members{
     &Totals::seconds,  &Totals::gpu_s,           &Totals::need_gpu_s,       &Totals::priced_s, &Totals::cost,
     &Totals::requests, &Totals::judged_requests, &Totals::requests_in_time, &Totals::tokens};
+inline constexpr std::array work_members{&Totals::measured_gpu_s, &Totals::useful_gpu_s, &Totals::batch_gpu_s,
+                                         &Totals::batch_tokens};
 
 // For how long the load needed this many replicas.
 struct NeedLevel {
@@ -80,6 +88,7 @@ struct RoleUsage {
 struct Hour {
     // The closest levels are merged beyond this. That can only make the fixed fleet smaller.
     static constexpr std::size_t max_levels = 23;
+    static constexpr std::size_t max_levels_of_two_roles = 21;  // leaves a record room for the work
 
     std::int64_t index = 0;  // hours since 1970
     double counted_until = 0.0;

@@ -10,6 +10,7 @@
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
 
+#include "backtest/history_record.hpp"
 #include "usage/ledger_record.hpp"
 #include "usage/summary_json.hpp"
 
@@ -283,6 +284,49 @@ TEST_CASE("usage: GPUs that are paid for anyway save GPU-hours, and no money") {
         CHECK(summary.fixed.value().saved_cost == 0.0);
         CHECK(summary.fixed.value().cost == summary.totals.cost);
     }
+}
+
+TEST_CASE("usage: useful time is what the load and batch work fill, and survives in a full record") {
+    Hours hours;
+    for (int i = 0; i < 100; ++i) {
+        Rates rates = fleet_of(4, i % 2 == 0 ? 2.0 : 9.0);  // an overload leaves batch work nothing
+        rates.role.decode.need = i;
+        rates.role.decode.batch_load = 1.0;
+        rates.batch_tokens = 300.0;
+        rates.role.prefill = rates.role.decode;
+        rates.gpus *= 2.0;
+        record(hours, {noon + i, noon + i + 1, rates});
+    }
+    Hour hour = hours.begin()->second;
+    const Totals stored = decode_record(encode_record(hour)).value().totals;
+    CHECK(stored.useful_gpu_s / stored.measured_gpu_s == doctest::Approx(0.875));
+    CHECK(stored.batch_gpu_s / stored.measured_gpu_s == doctest::Approx(0.125));
+    CHECK(stored.batch_tokens == 30'000.0);
+
+    // As an earlier release has filled it.
+    for (const Role role : all_roles) hour.role[role].need.resize(Hour::max_levels, {100.0, 1.0});
+    const Hour full = decode_record(encode_record(hour)).value();
+    CHECK(full.role.decode.need.size() == Hour::max_levels);
+    CHECK(full.totals.measured_gpu_s == 0.0);
+}
+
+TEST_CASE("usage: the replicas of a backlog are no loss against the baseline, and a note says so") {
+    std::vector<Sample> samples = two_days();
+    const Summary before = summary_of(samples);
+    Rates rates = fleet_of(20, 1.5);
+    rates.control = backtest::Control::backlog;
+    rates.batch_tokens = 900.0;
+    samples.push_back({samples.back().to, samples.back().to + 8.0 * hour_s, rates});
+    const Summary after = summary_of(samples);
+    CHECK(after.saving.value().gpu_hours.saved() == doctest::Approx(before.saving.value().gpu_hours.saved()));
+    CHECK(after.marks.contains(Mark::backlog));
+    CHECK(!after.marks.contains(Mark::paused));
+
+    backtest::History history;
+    record(history, samples.back());
+    const std::string bytes = backtest::encode_record(history.begin()->second);
+    CHECK(bytes.at(4) == backtest::backlog_history_version);
+    CHECK(backtest::decode_record(bytes).value().steps.back().control == backtest::Control::backlog);
 }
 
 TEST_CASE("usage: a full record fits, and every changed byte is noticed") {

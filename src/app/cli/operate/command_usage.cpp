@@ -45,7 +45,7 @@ std::string fleet_text(const ordered_json& row, const std::string& fleet) {
                   : "-";
 }
 
-TextRow usage_row(const std::string& name, const ordered_json& row, bool with_advice) {
+TextRow usage_row(const std::string& name, const ordered_json& row, bool with_advice, bool with_batch) {
     const bool partly = number_at(row, "cost") && !is_priced(row);
     TextRow cells{name,
                   figure_text(number_at(row, "hours")),
@@ -60,6 +60,9 @@ TextRow usage_row(const std::string& name, const ordered_json& row, bool with_ad
         for (const char* key : {"hours", "priced_hours"}) entry[key] = row.value(key, 0.0);
         cells.push_back(fleet_text(entry, ""));
     }
+    const std::optional<double> useful = number_at(row, "useful_ratio");
+    cells.push_back(useful ? std::to_string(std::llround(100.0 * *useful)) + "%" : "-");
+    if (with_batch) cells.push_back(figure_text(number_at(row, "batch_tokens")));
     return cells;
 }
 
@@ -132,18 +135,21 @@ std::string usage_text(const ordered_json& usage) {
     if (with_advice) rows.front().emplace_back("WITH DYNAPLAN");
     for (const ordered_json& entry : usage.at("total").value("what_if", ordered_json::array()))
         rows.front().push_back(what_if_heading(entry));
+    const bool with_batch = number_at(usage.at("total"), "batch_tokens") > 0.0;
+    rows.front().emplace_back("USEFUL");
+    if (with_batch) rows.front().emplace_back("BATCH TOKENS");
     Notes notes;
     Notes gaps;
     for (const ordered_json& row : usage.at("deployments")) {
         const std::string name = row.value("name", "");
-        rows.push_back(usage_row(name, row, with_advice));
+        rows.push_back(usage_row(name, row, with_advice, with_batch));
         for (const char* key : {"notes", "baseline_notes"}) {
             for (const std::string& note : row.value(key, std::vector<std::string>{})) notes.add(note, name);
         }
         gaps.add(gaps_text(row), name);
     }
     if (rows.size() > 2) {
-        rows.push_back(usage_row("total", usage.at("total"), with_advice));
+        rows.push_back(usage_row("total", usage.at("total"), with_advice, with_batch));
         rows.back()[1] = "-";
     }
     return table_text(rows) + savings_text(usage) + notes.lines() + "Period: " + usage.value("from", "") +
@@ -261,6 +267,7 @@ void add_usage_command(CLI::App& app, int& exit_code) {
     command->add_flag("--hourly", options->hourly, "With --csv or --json, list each hour");
     command->footer(
         "HOURS is the time with data. Costs need the setting price; (part): only some hours had one.\n"
+        "USEFUL is the share of the GPU time that the work would fill within the targets.\n"
         "The second table compares the hours that Dynaplan scaled with a baseline. *: see the notes.\n"
         "Exit codes: 0 done, 1 unreachable or no ledger, 2 invalid usage or unknown model.\n"
         "Examples:\n"

@@ -47,10 +47,11 @@ function otherFleet(row, fleet) {
   return value === null ? '–' : `${amount(value)} at ${percentText(row[`${fleet}_attainment`])}`;
 }
 
-function usageCells(name, row, withAdvice) {
+function usageCells(name, row, withAdvice, withBatch) {
   return [name, orDash(row.gpu_hours, amount), orDash(row.cost, amount) + (row.cost === null || isPriced(row) ? '' : ' (part)'),
           orDash(row.cost_per_million_tokens), orDash(row.requests, amount), orDash(row.attainment, percentText),
           ...(withAdvice ? [otherFleet(row, 'advised') + (row.advice_reliable ? '' : ' *')] : []),
+          orDash(row.useful_ratio, (share) => `${Math.round(100 * share)}%`), ...(withBatch ? [orDash(row.batch_tokens, amount)] : []),
           row.gaps ? duration(3600 * row.hours_without_data) : '–'];
 }
 
@@ -65,9 +66,11 @@ function usageNotes(deployments) {
 
 function writeUsage(usage) {
   const withAdvice = usage.total.advised_gpu_hours !== null;
-  const names = ['GPU-hours', 'Cost', 'Per 1M tokens', 'Requests', 'Attainment', ...(withAdvice ? ['With Dynaplan'] : []), 'Without data'];
-  const rows = usage.deployments.map((row) => usageCells(row.name, row, withAdvice));
-  if (rows.length > 1) rows.push(usageCells(element('strong', 'Total'), usage.total, withAdvice));
+  const withBatch = usage.total.batch_tokens > 0;
+  const names = ['GPU-hours', 'Cost', 'Per 1M tokens', 'Requests', 'Attainment', ...(withAdvice ? ['With Dynaplan'] : []),
+                 'Useful time', ...(withBatch ? ['Batch tokens'] : []), 'Without data'];
+  const rows = usage.deployments.map((row) => usageCells(row.name, row, withAdvice, withBatch));
+  if (rows.length > 1) rows.push(usageCells(element('strong', 'Total'), usage.total, withAdvice, withBatch));
   const [from, to] = [usage.from, usage.to].map((time) => timeZone.text(Date.parse(time)).slice(0, 16));
   fill('usage', [element('h2', 'Cost and saving'), element('p', `${from} to ${to} ${timeZone.name()}.`),
                  labelledTable('Cost', ['Model', ...names.map((name) => ({name, kind: 'number'}))], rows), ...savingTable(usage),
