@@ -378,6 +378,13 @@ other{quantile="0.5"} NaN
     put("metrics_text", "other_type", page.replace("total counter", "total gauge").encode())
     put("metrics_text", "falling_buckets", page.replace('le="+Inf"} 5', 'le="+Inf"} 2').encode())
     put("metrics_text", "counters_alone", b"f_requests_total 5\nf_started_total 7\n")
+    put("async_page", "pools", b"".join(b'llm_d_async_async_%s{pool_name="%s",direction="input"} 7\n' % (name, pool)
+                                        for name in (b"inflight_requests", b"broker_backlog", b"tokens_total") for pool in (b"chat", b"code")))
+    put("async_page", "huge", b"llm_d_async_async_queue_depth 1e308\nllm_d_async_async_broker_backlog_source_available 0\n")
+    put("batch_report", "all", b'{"dispatcher":"nightly","in_flight":12,"isl":2000.5,"cached_isl":9,"osl":500,"backlog":1000000000000,'
+                               b'"deadline_in_s":-7.5}')
+    put("batch_report", "least", rb'{"dispatcher":"<b>\"\n","in_flight":0}')
+    put("batch_report", "wrong", b'{"dispatcher":"","in_flight":-1,"deadline_in_s":1800000000}')
     put("gateway_series", "name", b"queue_size")
     put("gateway_series", "labels", rb'a:b_total{pool="x=~\"y", code =~ "429|503|",}')
     put("gateway_series", "regex", b'errors_total{code=~"5.."}')

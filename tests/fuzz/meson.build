@@ -39,6 +39,7 @@ fuzz_targets = {
   'arguments': files('arguments_target.cpp'),
   'proxy': files('proxy_target.cpp'),
   'metrics_text': files('metrics_text_target.cpp'),
+  'async_page': files('async_page_target.cpp'),
   'gateway_series': files('gateway_series_target.cpp'),
 }
 fuzz_src = []

@@ -21,6 +21,7 @@ std::string try_request_trace(std::string_view bytes);
 std::string try_step_line(std::string_view line);
 // The body of a request for a lease: what was read is an event that a journal can hold.
 std::string try_batch_report(std::string_view body);
+std::string try_async_page(std::string_view bytes);
 // JournalReader, on the bytes and on the same with right checksums: places within the segment, errors that
 // stay; what was read survives writing.
 std::string try_journal(std::string_view bytes);
@@ -94,12 +95,13 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 38> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 39> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
                                                  {"step_line", try_step_line},
                                                  {"batch_report", try_batch_report},
+                                                 {"async_page", try_async_page},
                                                  {"journal", try_journal},
                                                  {"checkpoint", try_checkpoint},
                                                  {"config", try_config},

@@ -10,10 +10,12 @@ import sys
 from live_programs import BOUND_S, until
 from operate_case import DYNAPLAN, ROOT, OperateCase, run_cases
 
+from fake_async import FakeAsync
 from fake_router import FakeRouter
 
 EXAMPLE = ROOT.resolve() / "docs/examples/batch-dispatcher"
-SHOWN = re.findall(r"^```sh\n(.*?)\n```", (ROOT / "docs/guides/batch.md").read_text().replace("\\\n", ""), re.M | re.S)
+GUIDE = (ROOT / "docs/guides/batch.md").read_text().replace("\\\n", "")
+SHOWN = re.findall(r"^```sh\n(.*?)\n```", GUIDE, re.M | re.S)
 LEASE = "/v1/batch/lease"
 
 
@@ -64,8 +66,50 @@ class Batch(OperateCase):
         self.assertEqual([result["custom_id"] for result in results if result["response"]["status_code"] != 200], ["r160"])
         self.assertEqual(len(models.fleets["chat"].all), 2)
         self.assertEqual(models.rows()["code"]["batch"]["dispatchers"], [])
+        usage = until(lambda: [row for row in planner.call("GET", "/v1/usage")[1]["deployments"] if row["batch_tokens"]], "it is counted")
+        self.assertEqual([row["name"] for row in usage], ["chat"])
+        self.assertTrue(0 < usage[0]["batch_ratio"] < usage[0]["useful_ratio"] <= 1, usage)
+        self.assertRegex(models.run("usage").stdout, r"USEFUL +BATCH TOKENS\nchat .* \d+% +[1-9]\d*\n")
         self.assertEqual(planner.stop(), 0)
         subprocess.run([DYNAPLAN, "replay", self.folder / "journal" / "chat"], check=True, capture_output=True)
+
+    def test_llm_d_async_follows_the_gauge(self) -> None:
+        processor = FakeAsync("chat", "right", backlog=10**6)
+        self.addCleanup(processor.close)
+        token = self.folder / "token"
+        token.write_text("right")
+        settings = dict(re.findall(r"^ +(\w+): (\S+)", re.search(r"^ +llm_d_async:\n(.*?)```", GUIDE, re.M | re.S)[1], re.M))
+        self.assertEqual(list(settings), ["url", "pool", "token_file"])
+        models = self.models({"chat": 8}, {"max_gpu_budget": -1, "scale_down_window_s": 600}, replicas=2)
+        models.configure({}, {"chat": {"llm_d_async": settings | {"url": processor.url, "token_file": str(token)}}})
+        planner = models.serve()
+        router = FakeRouter(models.fleets["chat"])
+        self.addCleanup(router.close)
+        transport = re.search(r"^```json\n(.*?)```", GUIDE, re.M | re.S)[1]
+        transport = json.loads(transport.replace("http://dynaplan:9086", planner.url).replace("http://chat:8000", router.url))
+        processor.dispatch(transport)
+        models.wait_measured()
+        self.wait_ticks(planner, 30)  # the load of new engines counts as unknown
+        until(lambda: processor.series["successful_requests_total{"] > 60, "batch requests are served")
+        (seen,) = until(lambda: [one for one in models.rows()["chat"]["batch"]["dispatchers"] if one["granted"]], "they are granted")
+        self.assertEqual((seen["name"], seen.get("fault")), ("llm-d-async", None))
+        self.assertGreater(seen["backlog"], 900_000)
+        self.assertEqual(len(models.fleets["chat"].all), 2)
+
+        for change, cause in ({"token": "other"}, "llm_d_async.token_file"), ({"token": "right", "pool": "code"}, "pool_name"):
+            vars(processor).update(change)
+            until(lambda: cause in models.run("status").stdout, "status names the problem")
+            self.assertEqual(processor.budget(transport["queues"][0]["gate_params"]), 0)
+        self.assertEqual(planner.stop(), 0)
+        subprocess.run([DYNAPLAN, "replay", self.folder / "journal" / "chat"], check=True, capture_output=True)
+
+    def test_a_backlog_takes_prepaid_gpus(self) -> None:
+        models = self.models({"": 9}, {"prepaid": True, "max_gpu_budget": 2})
+        planner = models.serve()
+        models.wait_measured()
+        self.wait_ticks(planner, 30)
+        report = {"dispatcher": "a", "in_flight": 0, "backlog": 10**6}
+        until(lambda: planner.call("POST", LEASE, report) and len(models.fleets[""].all) == 2, "the free GPU is used")
 
     def test_a_wrong_report_is_refused_and_a_name_stays_text(self) -> None:
         models = self.models({"": 3})
@@ -77,6 +121,8 @@ class Batch(OperateCase):
                               ({"dispatcher": "a", "in_flight": -1}, "must not be negative"),
                               ({"dispatcher": "a", "in_flight": 0, "deadline_in_s": 60}, "needs a backlog"),
                               ({"dispatcher": "a", "in_flight": 0, "backlog": 1, "deadline_in_s": 1.8e9}, "not a Unix time"),
+                              ({"dispatcher": "a", "in_flight": 0, "prepaid": True}, "a setting of the model"),
+                              ({"dispatcher": "a", "in_flight": 0, "cached_isl": 5}, "needs an isl"),
                               ([], "expected a JSON object")):
             code, answer = planner.call("POST", LEASE, body)
             self.assertEqual(code, 422, body)
@@ -93,6 +139,9 @@ class Batch(OperateCase):
         planner = self.models({"": 3}, {"measure_only": True}).serve()
         code, answer = planner.call("POST", LEASE, {"dispatcher": "a", "in_flight": 0})
         self.assertEqual((code, "measure_only" in answer["error"]), (422, True))
+        for settings in {"llm_d_async.pool": "a"}, {"llm_d_async.url": "ftp://a"}, {"llm_d_async.url": planner.url, "measure_only": True}:
+            refused = subprocess.run([DYNAPLAN, "config", "check", "--config", json.dumps(settings)], capture_output=True, text=True)
+            self.assertEqual((refused.returncode, "llm_d_async.url: " in refused.stderr), (2, True), refused.stderr)
         refused = subprocess.run([DYNAPLAN, "simulate", "--backlog", "5", "--set", "policy.algorithm=classic"], capture_output=True, text=True)
         self.assertEqual((refused.returncode, "--backlog: needs the default policy" in refused.stderr), (2, True))
 

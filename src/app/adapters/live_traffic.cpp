@@ -284,6 +284,7 @@ std::function<runtime::FrontendView()> view_of(std::shared_ptr<traffic::Frontend
 
 std::vector<std::string> traffic_problems(const AppConfig& c) {
     std::vector<std::string> problems = gateway_problems(c);
+    for (std::string& problem : async_problems(c)) problems.push_back(std::move(problem));
     for (const std::string& url : c.traffic.scrape_urls) {
         if (const auto parsed = net::parse_url(url); !parsed)
             problems.push_back("traffic.scrape_urls: " + parsed.error().message);
@@ -336,6 +337,8 @@ std::vector<std::string> traffic_warnings(const LoadedConfig& loaded) {
 Result<void> check_traffic_certificates(const LoadedConfig& loaded) {
     const AppConfig& c = loaded.config;
     if (const auto token = load_credentials({"gateway", c.gateway.tls_ca, c.gateway.token_file}); !token)
+        return tl::unexpected{token.error()};
+    if (const auto token = load_credentials({"llm_d_async", std::nullopt, c.llm_d_async.token_file}); !token)
         return tl::unexpected{token.error()};
     if (!reads_traffic(loaded) || !c.metrics.pulling_ca_bundle) return {};
     std::vector<std::string> urls = c.traffic.scrape_urls;

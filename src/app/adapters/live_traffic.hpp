@@ -12,6 +12,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "app/adapters/live_async.hpp"
 #include "app/adapters/live_sources.hpp"
 #include "app/config/config_load.hpp"
 #include "core/result.hpp"
@@ -41,6 +42,7 @@ struct LiveTraffic {
     std::function<runtime::FrontendView()> frontend;
     std::function<runtime::FrontendView()> gateway;         // likewise
     std::function<void(const wire::GatewayFigures&)> push;  // empty without gateway.push
+    std::unique_ptr<LiveAsync> async;                       // null without llm_d_async.url
 };
 // The parts must outlive the result.
 Result<LiveTraffic> open_traffic(boost::asio::io_context&, const LoadedConfig&, const TrafficParts&);

@@ -395,8 +395,8 @@ std::span<const AppField> app_fields() {
     static const auto rows = [] {
         std::vector<AppField> all;
         for (const auto& part :
-             {deployment_rows(), metric_rows(), traffic_rows(), gateway_rows(), report_rows(), bus_rows(),
-              scrape_rows(), decision_rows(), kubernetes_rows(), service_rows(), scale_rows()}) {
+             {deployment_rows(), metric_rows(), traffic_rows(), gateway_rows(), async_rows(), report_rows(),
+              bus_rows(), scrape_rows(), decision_rows(), kubernetes_rows(), service_rows(), scale_rows()}) {
             all.insert(all.end(), part.begin(), part.end());
         }
         return all;

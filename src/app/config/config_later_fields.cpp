@@ -39,7 +39,8 @@ LaterField positive(LaterField f) {
 constexpr std::string_view no_estimator =
     "NVIDIA's estimator is not supported; performance models are learned from the fleet";
 constexpr std::string_view no_plugins = "gRPC plug-ins are not supported";
-constexpr std::string_view no_batches = "batch scheduling is not supported";
+constexpr std::string_view no_batches =
+    "Dynamo's batch scheduling is not supported; see docs/guides/batch.md";
 
 std::vector<LaterField> top_level() {
     using enum FieldType;

@@ -122,6 +122,7 @@ std::vector<Problem> login_problems(const AppConfig& c) {
                 {"gateway.scrape_urls",
                  "a query must not contain credentials, because URLs are logged; use gateway.token_file"});
     }
+    no_login("llm_d_async.url", without_path(c.llm_d_async.url.value_or("")), "llm_d_async.token_file");
     no_login("gateway.prometheus_url", without_path(c.gateway.prometheus_url.value_or("")), traffic_login);
     no_login("global_planner.url", without_path(c.global_planner.url.value_or("")),
              "global_planner.token_file");

@@ -50,6 +50,7 @@ struct LaterField {
 
 std::span<const AppField> app_fields();
 // Among them:
+std::vector<AppField> async_rows();
 std::vector<AppField> gateway_rows();
 std::vector<AppField> scrape_rows();
 std::vector<AppField> kubernetes_rows();

@@ -161,6 +161,9 @@ Result<void> ServedDeployment::open_sources() {
         {*clock_, *service_, sources_->roster(), facts_ ? facts_->frontend_service : std::nullopt});
     if (!traffic) return tl::unexpected{traffic.error()};
     traffic_ = std::move(*traffic);
+    auto async = LiveAsync::open(parts_.io, config_, *service_);
+    if (!async) return tl::unexpected{async.error()};
+    traffic_.async = std::move(*async);
     around_.frontend = [this] { return traffic_.frontend ? traffic_.frontend() : runtime::FrontendView{}; };
     around_.gateway = [this] { return traffic_.gateway ? traffic_.gateway() : runtime::FrontendView{}; };
     if (traffic_.push)
@@ -260,7 +263,8 @@ MetricSources ServedDeployment::metric_sources() {
                          &*meter_,
                          paused(),
                          api_->pauses().current(),
-                         parts_.config_problem(name_).empty()};
+                         parts_.config_problem(name_).empty(),
+                         traffic_.async ? std::optional{traffic_.async->saturation()} : std::nullopt};
 }
 
 // Counted on the loop, written as text beside it: that takes several times as long.

@@ -119,6 +119,7 @@ std::vector<std::string> ServedDeployment::own_warnings() {
     if (const std::string problem = parts_.config_problem(name_); !problem.empty())
         warnings.push_back("The configuration file is not in force: " + problem);
     if (budget_warnings) std::ranges::move(budget_warnings(), std::back_inserter(warnings));
+    if (traffic_.async && !traffic_.async->problem().empty()) warnings.push_back(traffic_.async->problem());
     if (!meter_->trouble().empty()) warnings.push_back("Ledger: " + meter_->trouble());
     return warnings;
 }

@@ -2,7 +2,8 @@
 
 namespace dynaplan::app {
 
-void add_batch_metrics(observe::Exposition& out, const std::optional<DiagnosticsReport>& report) {
+void add_batch_metrics(observe::Exposition& out, const std::optional<DiagnosticsReport>& report,
+                       std::optional<double> async_saturation) {
     const bool known = report && report->batch;
     const BatchResult batch = report ? report->batch.value_or(BatchResult{}) : BatchResult{};
     out.gauge("dynaplan_spare_requests",
@@ -13,6 +14,8 @@ void add_batch_metrics(observe::Exposition& out, const std::optional<Diagnostics
     out.gauge("dynaplan_batch_output_tokens_per_second",
               "Output of that work, by the lengths that dispatchers report.");
     if (known) out.sample(batch.tokens_per_s);
+    out.gauge("dynaplan_llm_d_async_saturation", "For the endpoint-scrape gate of llm-d-async. 1 closes it.");
+    if (async_saturation) out.sample(*async_saturation);
 
     out.gauge("dynaplan_dispatcher_requests", "A dispatcher's limit, requests in flight and backlog.");
     for (const DispatcherResult& d : batch.dispatchers) {

@@ -9,6 +9,7 @@
 namespace dynaplan::app {
 
 // From the last tick's report, if there is one.
-void add_batch_metrics(observe::Exposition&, const std::optional<DiagnosticsReport>&);
+void add_batch_metrics(observe::Exposition&, const std::optional<DiagnosticsReport>&,
+                       std::optional<double> async_saturation);
 
 }  // namespace dynaplan::app

@@ -334,7 +334,7 @@ void Metrics::add(const std::string& deployment, const MetricSources& from) {
     add_ticks(out, service);
     add_knowledge(out, service);
     add_outcome_metrics(out, service.diagnostics(), service.planner().config());
-    add_batch_metrics(out, service.diagnostics());
+    add_batch_metrics(out, service.diagnostics(), from.async_saturation);
     add_sizing_metrics(out, service.diagnostics());
     add_pool_metrics(out, service.diagnostics());
     add_dynamo_metrics(out, service);

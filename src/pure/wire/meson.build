@@ -26,7 +26,7 @@ wire_planner_src = files('step/config_update.cpp', 'kube/scale_request_json.cpp'
 # Profiles: NPZ files and their JSON form.
 wire_profile_src = files('profile/npy.cpp', 'profile/npy_header.cpp', 'profile/npz.cpp', 'profile/pre_swept.cpp', 'profile/profile_columns.cpp')
 # Metrics of others: Prometheus' answers, and pages of metrics.
-wire_metrics_src = files('metrics/engine_context.cpp', 'metrics/engine_counters.cpp', 'metrics/engine_departures.cpp',
+wire_metrics_src = files('metrics/async_page.cpp', 'metrics/engine_context.cpp', 'metrics/engine_counters.cpp', 'metrics/engine_departures.cpp',
   'metrics/engine_losses.cpp',
     'metrics/engine_outcomes.cpp', 'metrics/engine_page.cpp', 'metrics/engine_reader.cpp',
   'metrics/engine_table.cpp', 'metrics/engine_window.cpp',

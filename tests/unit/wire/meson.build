@@ -15,7 +15,7 @@ wire_event_plane_test_src = files('plane/broker_url_test.cpp', 'kube/command_wor
   'replicas/pending_pods_test.cpp', 'replicas/removal_order_test.cpp',
   'discovery/model_card_test.cpp', 'plane/nats_subject_test.cpp', 'base/percent_test.cpp', 'discovery/worker_cards_test.cpp',
   'replicas/pool_inventory_test.cpp', 'kube/worker_info_test.cpp', 'plane/zmq_frames_test.cpp')
-wire_metrics_test_src = files('metrics/engine_kinds_test.cpp', 'metrics/engine_reader_test.cpp', 'metrics/metrics_text_test.cpp', 'metrics/prometheus_answer_test.cpp')
+wire_metrics_test_src = files('metrics/async_page_test.cpp', 'metrics/engine_kinds_test.cpp', 'metrics/engine_reader_test.cpp', 'metrics/metrics_text_test.cpp', 'metrics/prometheus_answer_test.cpp')
 wire_profile_test_src = files('profile/npz_test.cpp', 'profile/pre_swept_test.cpp', 'profile/profile_columns_test.cpp')
 wire_planner_test_src = files('kube/scale_request_json_test.cpp')
 wire_test_units = custom_target(command: unify, output: units.format('wire_test').split(),
