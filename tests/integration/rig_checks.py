@@ -46,6 +46,16 @@ class Verdicts:
         self.expect("90% of requests are in time once scale-ups are ready", once_ready.attainment >= 0.9, once_ready)
         self.expect_agreement(outcome.agreement)
 
+    def expect_harmless_batch_work(self, outcome) -> None:
+        alone, beside = outcome.alone, outcome.beside
+        self.expect("the attainment is within 1 point of that without batch work", beside.online.attainment >= alone.online.attainment - 0.01,
+                    f"{beside.online.attainment:.1%} and {alone.online.attainment:.1%} of {len(alone.online.requests)} requests")
+        self.expect("batch work adds no replicas", beside.mean_replicas <= alone.mean_replicas, (beside.mean_replicas, alone.mean_replicas))
+        self.expect("there is a batch request for every fourth other", beside.batch_requests >= len(beside.online.requests) / 4,
+                    beside.batch_requests)
+        self.note(outcome.usage)
+        self.expect_clean_end()
+
     def expect_agreement(self, agreement) -> None:
         self.expect("the measured attainment is within 5 points of what the client knew",
                     agreement and agreement.known_gap <= 0.05, agreement)

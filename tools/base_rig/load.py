@@ -83,7 +83,13 @@ class Load:
         self.ttft_target_ms = ttft_target_ms
         self.itl_target_ms = itl_target_ms
         self._as_text = as_text
-        self._random = random.Random(seed)
+        self._seed = seed
+        self._random = self._prompts = random.Random(seed)
+
+    def repeat_arrivals(self) -> None:
+        """After each call, the same arrivals and lengths follow. Prompts differ, so that no cache has them."""
+        self._random.seed(self._seed)
+        self._prompts = random.Random(f"{self._seed} {len(self.requests)}")
 
     def run(self, rate: float, seconds: float, shape: Shape = Shape(), *, even: bool = False) -> None:
         """Sends for that long. Requests in flight go on after the return."""
@@ -116,7 +122,7 @@ class Load:
 
     def _draw(self, shape: Shape) -> tuple[list[int] | str, int]:
         own, osl = shape.draw(self._random)
-        tokens = [100] * shape.shared_prefix + self._random.choices(range(200, WORDS if self._as_text else VOCABULARY), k=own)
+        tokens = [100] * shape.shared_prefix + self._prompts.choices(range(200, WORDS if self._as_text else VOCABULARY), k=own)
         return " ".join(f"t{token}" for token in tokens) if self._as_text else tokens, osl
 
     def sent(self, start: float, end: float = math.inf) -> Summary:

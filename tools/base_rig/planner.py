@@ -33,6 +33,11 @@ class Dynaplan:
     def gauge(self, name: str) -> float:
         return next(iter(series(self.metrics(), name).values()), float("nan"))
 
+    def dispatcher_requests(self, kind: str) -> float:
+        """Of the first dispatcher of batch work."""
+        samples = series(self.metrics(), "dynaplan_dispatcher_requests")
+        return next((value for labels, value in samples.items() if f'kind="{kind}"' in labels), float("nan"))
+
     def explain(self) -> str:
         return self._processes.run([self._program, "control", "--explain", "--stages"]).stdout
 

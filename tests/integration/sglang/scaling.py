@@ -1,7 +1,9 @@
 """The closed loop of tools/demo --sglang, from zero up and back to zero."""
 
+from base_rig import batch
 from rig import Rig
 from sglang_rig import demo
+from sglang_rig.engine import Engine
 
 
 def run_demo(rig: Rig) -> None:
@@ -14,4 +16,9 @@ def run_demo(rig: Rig) -> None:
     rig.expect_clean_end()
 
 
-CHECKS = {"demo": run_demo}
+def run_batch(rig: Rig) -> None:
+    rig.start_fleet(batch.REPLICAS, Engine(timer=True))
+    rig.expect_harmless_batch_work(batch.run(rig))
+
+
+CHECKS = {"demo": run_demo, "batch": run_batch}

@@ -6,7 +6,7 @@ from dataclasses import replace
 from base_rig.figures import PLAIN
 from base_rig.load import Shape
 from rig import Rig
-from vllm_rig import demo, figures, pools
+from vllm_rig import batch, demo, figures, pools
 from vllm_rig.engine import Engine
 
 # The rate before and after a step, the most replicas at the end, the requests, and the engine.
@@ -44,4 +44,9 @@ def run_pools(rig: Rig) -> None:
     rig.expect("90% of requests are in time, the loss aside", outcome.covered.attainment >= 0.9, outcome.covered)
 
 
-CHECKS = {"demo": run_demo, "pools": run_pools, **{name: functools.partial(step_up, *step) for name, step in STEPS.items()}}
+def run_batch(rig: Rig) -> None:
+    rig.expect_harmless_batch_work(batch.run(rig))
+
+
+CHECKS = {"demo": run_demo, "pools": run_pools, "batch": run_batch,
+          **{name: functools.partial(step_up, *step) for name, step in STEPS.items()}}
