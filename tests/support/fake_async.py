@@ -54,7 +54,8 @@ class FakeAsync(http.server.ThreadingHTTPServer):
 
         def poll() -> None:
             while not self.closed.wait(1):
-                for _ in range(min(self.series["broker_backlog{"], math.floor(transport.get("batch_size", 10) * self.budget(queue["gate_params"])))):
+                admitted = math.floor(transport.get("batch_size", 10) * self.budget(queue["gate_params"]))
+                for _ in range(min(self.series["broker_backlog{"], admitted)):
                     self.add(backlog=-1, inflight=1)
                     threading.Thread(target=self.send, args=[queue["igw_base_url"]], daemon=True).start()
         threading.Thread(target=poll, daemon=True).start()

@@ -56,7 +56,8 @@ def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
     answers: queue.Queue[tuple[Json, int, Json]] = queue.Queue()
     lengths: collections.deque[dict[str, int]] = collections.deque(maxlen=500)
     attempts: collections.Counter[str] = collections.Counter()
-    in_flight, failed, limit, valid_until, renew_at, said = 0, 0, 0, 0.0, 0.0, {}
+    said: dict[str, float] = {}
+    in_flight, failed, limit, valid_until, renew_at = 0, 0, 0, 0.0, 0.0
 
     def send(request: Json) -> None:
         time.sleep(2 ** attempts[request["custom_id"]] - 1)
@@ -101,8 +102,9 @@ def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
             lengths.append({"isl": usage.get("prompt_tokens") or 1, "osl": usage.get("completion_tokens") or 1})
             if (cached := (usage.get("prompt_tokens_details") or {}).get("cached_tokens")) is not None:
                 lengths[-1]["cached_isl"] = cached
+        result = {"custom_id": request["custom_id"], "response": {"status_code": status, "body": body}, "error": None}
         with args.output.open("a") as file:
-            print(json.dumps({"custom_id": request["custom_id"], "response": {"status_code": status, "body": body}, "error": None}), file=file)
+            print(json.dumps(result), file=file)
     renew()
     return failed
 
