@@ -43,6 +43,11 @@ class Batch(OperateCase):
         models.wait_measured()
         self.wait_ticks(planner, 30)  # the load of new engines counts as unknown
         until(lambda: models.rows()["chat"]["batch"]["spare"], "the model has spare capacity")
+        router.statuses = {None: 401}
+        done = subprocess.run(here(dispatch), cwd=ROOT, capture_output=True, text=True, timeout=BOUND_S)
+        self.assertIn("does not serve", done.stderr)
+        self.assertNotIn("401", output.read_text())
+        output.unlink()
         done = subprocess.run(here(dispatch), cwd=ROOT, capture_output=True, text=True, timeout=BOUND_S)
         self.assertEqual(done.stdout, "3 requests done, 0 of them with an error\n", done.stderr)
         self.assertIn("chat: Batch work has", models.run(*shlex.split(status)[1:]).stdout)

@@ -241,7 +241,8 @@ TEST_CASE("batch: a deadline gets its replicas in the hours that were quiet yest
     CHECK(run.dispatch->backlog + run.in_flight() == 0.0);
 }
 
-TEST_CASE("batch: a deadline ranks as a reserve, and as load once a budget has used up its slack") {
+TEST_CASE(
+    "batch: a deadline ranks as a reserve, and as load once its slack is used up, unless that is in vain") {
     Deployment deployment = level_model();
     deployment.gpu_budget = 5;
     BatchRun run{deployment};
@@ -252,8 +253,22 @@ TEST_CASE("batch: a deadline ranks as a reserve, and as load once a budget has u
     CHECK(run.planner().without_budget().decode > Replicas{5});
     CHECK(run.planner().needs().decode.present <= Replicas{5});
     CHECK(dispatcher_of(run).late);
-    run.run(1200.0);
+    run.run(900.0);
     CHECK(run.planner().needs().decode.present > Replicas{5});
+    run.run(900.0);
+    CHECK(run.planner().needs().decode.present <= Replicas{5});
+}
+
+TEST_CASE("batch: a deadline whose replicas never start is said to be late early") {
+    Deployment deployment = level_model();
+    deployment.pools = {
+        {.config = {.name = "only"}, .startup_s = 60.0, .stock_outs = {{600.0, 9.0 * hour_s, 5}}}};
+    BatchRun run{deployment};
+    run.run(900.0);
+    const double due_s = 6.0 * hour_s;
+    run.dispatch = Dispatch{.backlog = 3.0 * due_s / run.request_work({}), .deadline_s = run.now_s() + due_s};
+    run.run(hour_s);
+    CHECK(dispatcher_of(run).late);
 }
 
 TEST_CASE("batch: prepaid GPUs") {
@@ -274,6 +289,14 @@ TEST_CASE("batch: prepaid GPUs") {
         run.dispatch->backlog = 0.0;
         run.run(1200.0);
         CHECK(replicas_of(run) <= most_alone);
+    }
+    SUBCASE("a small backlog keeps no more than it can use") {
+        run.run(1200.0);
+        while (run.now_s() < 1.5 * hour_s) {
+            run.dispatch->backlog = 3.0;
+            run.step();
+        }
+        CHECK(replicas_of(run) <= most_alone + 1);
     }
     SUBCASE("without a budget or a maximum, nothing is known to be free") {
         run.set_budget(-1);

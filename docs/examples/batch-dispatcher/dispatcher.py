@@ -19,6 +19,7 @@ from typing import Any
 
 Json = dict[str, Any]
 ATTEMPTS = 5
+UNAVAILABLE = (0, 408, 429, 502, 503, 504)
 
 
 def post(url: str, body: Json, key: str | None, timeout_s: float) -> tuple[int, Json]:
@@ -57,10 +58,9 @@ def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
     lengths: collections.deque[dict[str, int]] = collections.deque(maxlen=500)
     attempts: collections.Counter[str] = collections.Counter()
     said: dict[str, float] = {}
-    in_flight, failed, limit, valid_until, renew_at = 0, 0, 0, 0.0, 0.0
+    in_flight, failed, limit, valid_until, renew_at, resume_at = 0, 0, 0, 0.0, 0.0, 0.0
 
     def send(request: Json) -> None:
-        time.sleep(2 ** attempts[request["custom_id"]] - 1)
         body = request["body"] | {"stream": False}
         answers.put((request, *post(args.endpoint + request["url"], body, os.environ.get("OPENAI_API_KEY"), 3600)))
 
@@ -83,7 +83,7 @@ def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
                 if said.get(text[:30], 0.0) <= now:
                     print(text, file=sys.stderr)
                     said[text[:30]] = now + 60
-        while waiting and in_flight < limit and time.monotonic() < valid_until:
+        while waiting and in_flight < limit and resume_at <= time.monotonic() < valid_until:
             threading.Thread(target=send, args=[waiting.popleft()], daemon=True).start()
             in_flight += 1
         try:
@@ -92,9 +92,11 @@ def dispatch(args: argparse.Namespace, waiting: collections.deque[Json]) -> int:
             continue
         in_flight -= 1
         attempts[request["custom_id"]] += 1
-        if status in (0, 408, 429, 502, 503, 504):
-            if attempts[request["custom_id"]] == ATTEMPTS:
-                sys.exit(f"{args.endpoint} does not serve: {body['error']}; run this again to resume")
+        tries = attempts[request["custom_id"]]
+        if status in (401, 403, 404) or (status in UNAVAILABLE and tries == ATTEMPTS):
+            sys.exit(f"{args.endpoint} does not serve {request['custom_id']}: {body['error']}; run this again to resume")
+        if status in UNAVAILABLE or (status == 500 and tries < ATTEMPTS):
+            resume_at = max(resume_at, time.monotonic() + 2 ** tries - 1)
             waiting.appendleft(request)
             continue
         failed += status != 200

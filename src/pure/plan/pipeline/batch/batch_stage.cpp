@@ -11,6 +11,7 @@ namespace {
 constexpr Seconds absence{300.0};       // a dispatcher restarts within this time, and keeps its deadline
 constexpr double recent_fade_s = 15.0;  // the level of the load has followed a jump by then
 constexpr double most_requests = 1e9;
+constexpr double longest_closure_s = 900.0;  // a breach or a scale-down is over by then
 
 // The engines' counts stay as they are, and so does what waits or was turned away.
 void take_out(double share, double running, Work& work) {
@@ -29,7 +30,8 @@ double ramp_step(double whole, const RequestPrice& price, const RoleOutcome& ent
     constexpr double shortest_ramp_s = 10.0;
     constexpr double longest_ramp_s = 60.0;
     const double slack_s = slack_share * std::max(0.0, cost.planned.ttft - cost.best.ttft);
-    const double prompts = entry.staying_engines() * std::max(1.0, ratio(slack_s, price.prompt_s, HUGE_VAL));
+    const double prompts =
+        entry.staying_engines() * std::max(1.0, ratio(slack_s, price.prompt_s, most_requests));
     return std::min(prompts, whole * max_step_s / std::clamp(price.seconds, shortest_ramp_s, longest_ramp_s));
 }
 
@@ -42,8 +44,7 @@ DispatcherResult with_end(const Dispatcher& d, double in_reach, TimePoint now) {
     if (d.has_deadline(now)) {
         const double left_s = out.deadline_in->count();
         // More replicas do not help a dispatcher that leaves its lease unused.
-        if (d.uses_lease())
-            end_s = in_reach >= 1.0 ? std::min(end_s, left_s) : ratio(left_s, in_reach, end_s);
+        if (d.uses_lease()) end_s = std::min(end_s, ratio(left_s, std::min(1.0, in_reach), end_s));
     }
     if (end_s < longest_s) out.ends_in = Seconds{std::round(end_s)};
     out.late = out.deadline_in && end_s > out.deadline_in->count();
@@ -200,7 +201,9 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
                               const PlannerConfig& config) {
     const Role entry = pricing.roles.front();
     const RoleTick& tick = outcomes[entry].facts->tick;
-    std::erase_if(dispatchers_, [&](const Dispatcher& d) { return tick.now - d.reported_at > absence; });
+    std::erase_if(dispatchers_, [&](const Dispatcher& d) {
+        return tick.now - d.reported_at > absence && d.trusted(tick.now);
+    });
     const std::optional<RequestPrice> usual = price_of({}, passes_, pricing);
     BatchResult out{.state = state_of(outcomes, pricing, config),
                     .rps = served_.requests,
@@ -232,7 +235,7 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
         out.load += own.load / facts.tick.ranks;
         if (role == Role::prefill) out.prefill_load = out.load;
     }
-    const double utilization = ratio(room.decode, outcomes.decode.staying_engines());
+    const double utilization = ratio(room.decode, outcomes[pricing.roles.back()].staying_engines());
     // The requests of this price that fill the spare capacity.
     const auto whole_of = [&](const std::optional<RequestPrice>& price) {
         double requests = price ? most_requests : 0.0;
@@ -261,7 +264,10 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
         used += ratio(wish.held, wish.whole, wish.held > 0.0 ? 1.0 : 0.0);
     }
     const std::vector<std::int64_t> limits = divide_spare(wishes);
-    const double in_reach = plan_deadlines(prices, outcomes, pricing);
+    const double planned_reach = plan_deadlines(prices, outcomes, pricing);
+    // While leases stay closed, replicas do not help.
+    closed_s_ = out.state == SpareState::open ? 0.0 : closed_s_ + outcomes[entry].facts->work.elapsed;
+    const double in_reach = closed_s_ > longest_closure_s ? 0.0 : planned_reach;
     for (std::size_t i = 0; i < limits.size(); ++i) {
         dispatchers_[i].limit = limits[i];
         out.dispatchers.push_back(prices[i] ? with_end(dispatchers_[i], in_reach, tick.now)

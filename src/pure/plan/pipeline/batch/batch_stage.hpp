@@ -37,7 +37,7 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(dispatchers_, roles_, passes_, served_, check_);
+        a(dispatchers_, roles_, passes_, served_, check_, closed_s_);
     }
 
 private:
@@ -73,6 +73,7 @@ private:
     RecentPasses passes_;
     Served served_;
     ReportCheck check_;
+    double closed_s_ = 0.0;  // since the state was last open
 };
 
 }  // namespace dynaplan::plan::pipeline

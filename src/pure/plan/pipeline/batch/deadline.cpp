@@ -56,6 +56,8 @@ void DeadlinePlan::use_prepaid_gpus(double wanted, const RoleOutcome& outcome) {
         need_.prepaid =
             std::max(need_.prepaid, std::min(Replicas{std::llround(wanted)}, outcome.replicas + step));
     }
+    if (wanted <= static_cast<double>(need_.prepaid.count()) - 1.0)
+        need_.prepaid = Replicas{std::llround(std::ceil(wanted))};
     need_.prepaid = wanted > 0.0 && outcome.bounded ? std::min(need_.prepaid, outcome.most) : Replicas{0};
 }
 
@@ -73,7 +75,7 @@ double DeadlinePlan::plan(const BacklogLoad& backlogs, const RoleOutcome& outcom
     use_prepaid_gpus(replicas_with(backlogs.prepaid), outcome);
     if (backlogs.planned <= 0.0) {
         need_ = {.prepaid = need_.prepaid};
-        waited_s_ = 0.0;
+        waited_s_ = urgent_in_vain_s_ = unfilled_s_ = 0.0;
         return 1.0;
     }
     if (outcome.refused && need_.replicas > outcome.replicas) waited_s_ += elapsed_s;
@@ -96,10 +98,20 @@ double DeadlinePlan::plan(const BacklogLoad& backlogs, const RoleOutcome& outcom
         });
         return ratio(sum / static_cast<double>(rises.size()), backlogs.least, 1.0);
     };
-    // A backlog that cannot end in time takes no GPU that the load of another model needs.
-    const bool urgent = waited_s_ >= backlogs.least_slack_s / 2.0 && share_with(outcome.most) >= 1.0;
-    need_.urgent = urgent ? need_.replicas : Replicas{0};
-    return share_with(outcome.refused ? outcome.replicas : outcome.most);
+    const bool filling = need_.replicas <= tick.ready || tick.ready > ready_;
+    ready_ = tick.ready;
+    unfilled_s_ = filling ? 0.0 : unfilled_s_ + elapsed_s;
+    const bool stuck = unfilled_s_ > 2.0 * tick.startup.count() + peak_window_s;
+    const double in_reach = share_with(stuck             ? tick.ready
+                                       : outcome.refused ? outcome.replicas
+                                                         : outcome.most);
+
+    // A backlog that cannot end in time takes no GPU that the load of another model needs. What a budget has
+    // shows only by asking.
+    if (need_.urgent > Replicas{0} && outcome.refused && in_reach < 1.0) urgent_in_vain_s_ += elapsed_s;
+    const bool possible = share_with(outcome.most) >= 1.0 && urgent_in_vain_s_ < peak_window_s;
+    need_.urgent = possible && waited_s_ >= backlogs.least_slack_s / 2.0 ? need_.replicas : Replicas{0};
+    return in_reach;
 }
 
 }  // namespace dynaplan::plan::pipeline

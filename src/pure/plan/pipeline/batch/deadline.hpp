@@ -35,7 +35,8 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(peak_, room_, measured_s_, need_, refused_s_, waited_s_, prepaid_rest_s_);
+        a(peak_, room_, measured_s_, need_, refused_s_, waited_s_, urgent_in_vain_s_, unfilled_s_, ready_,
+          prepaid_rest_s_);
     }
 
 private:
@@ -45,8 +46,11 @@ private:
     double room_ = 0.0;
     double measured_s_ = 0.0;
     DeadlineNeed need_;
-    double refused_s_ = 0.0;       // for how long the role has got less than it asks for
-    double waited_s_ = 0.0;        // the sum of such times for the present deadlines
+    double refused_s_ = 0.0;         // for how long the role has got less than it asks for
+    double waited_s_ = 0.0;          // the sum of such times for the present deadlines
+    double urgent_in_vain_s_ = 0.0;  // for how long it has ranked as load, and still got too little
+    double unfilled_s_ = 0.0;        // for how long no replica of its order has become ready
+    Replicas ready_{};
     double prepaid_rest_s_ = 0.0;  // until it asks for more prepaid GPUs again
 };
 
