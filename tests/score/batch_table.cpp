@@ -11,8 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "score/day.hpp"
-#include "sim/unattended/batch_run.hpp"
+#include "score/batch_loads.hpp"
 #include "support/field_fleet.hpp"
 #include "trial/dispatched_fleet.hpp"
 
@@ -20,13 +19,8 @@ namespace dynaplan::score {
 
 namespace {
 
-using unattended::BatchRun;
 using unattended::BatchTally;
-using unattended::Conduct;
-using unattended::Dispatch;
 using unattended::hour_s;
-
-constexpr double gate_share = 0.8;
 
 // Of runs with batch work, each beside its run without.
 struct Comparison {
@@ -57,29 +51,17 @@ void print_head(std::string_view gain) {
 }
 
 void print_tenants() {
-    constexpr std::array lengths{700.0, 4200.0};
+    constexpr std::array lengths{short_batch_osl, long_batch_osl};
     Comparison none;
     std::array<Comparison, lengths.size()> leased;
     std::array<Comparison, lengths.size()> gated;
     for (const Load& load : tenant_loads()) {
         const Day day = load.day->seeded(1);
-        BatchRun alone{day.deployment};
-        std::array beside{BatchRun{day.deployment}, BatchRun{day.deployment}};
-        for (std::size_t i = 0; i < lengths.size(); ++i)
-            beside.at(i).dispatch =
-                Dispatch{.conduct = Conduct::gated, .count = gate_share, .osl = lengths.at(i)};
-        while (alone.now_s() < day.deployment.length_s) {
-            if (alone.now_s() == day.unscored_s) alone.tally = beside[0].tally = beside[1].tally = {};
-            alone.step();
-            for (BatchRun& run : beside) run.step_beside(alone);
-        }
-        none.add(alone.tally, alone.tally);
+        const GatedDays beside = run_beside_gates(day, lengths);
+        none.add(beside.alone, beside.alone);
         for (std::size_t i = 0; i < lengths.size(); ++i) {
-            gated.at(i).add(beside.at(i).tally, alone.tally);
-            BatchRun run{day.deployment};
-            run.dispatch = Dispatch{.osl = lengths.at(i)};
-            run.run(day.unscored_s);
-            leased.at(i).add(run.run(day.deployment.length_s - day.unscored_s), alone.tally);
+            gated.at(i).add(beside.gated.at(i), beside.alone);
+            leased.at(i).add(run_with_lease(day, lengths.at(i)), beside.alone);
         }
     }
     print_head("Useful share, %");
@@ -90,49 +72,15 @@ void print_tenants() {
     gated[1].print("Gate at 80%, requests of 120 s");
 }
 
-struct Nights {
-    int nights = 0;
-    int in_time = 0;
-    double replicas = 0.0;
-};
-
-// A quarter of a day's work arrives at 22:00, and is due at 06:00. Without a lease, it is sent at an even
-// rate.
-void add_nights(const Day& day, bool leased, Nights& sum) {
-    constexpr double release_s = 22.0 * hour_s;
-    constexpr double due_s = 8.0 * hour_s;
-    const unattended::Deployment& deployment = day.deployment;
-    double load_s = 0.0;
-    for (int minute = 0; minute * 60.0 < deployment.length_s; ++minute)
-        load_s += 60.0 * deployment.load(Role::decode, minute * 60.0);
-    BatchRun run{deployment};
-    const double requests = load_s * day_s / deployment.length_s / 4.0 / run.request_work({});
-    run.run(release_s);
-    while (run.now_s() + day_s <= deployment.length_s) {
-        const double deadline_s = run.now_s() + due_s;
-        run.tally = {};
-        run.dispatch = leased ? Dispatch{.backlog = requests, .deadline_s = deadline_s}
-                              : Dispatch{.conduct = Conduct::silent, .backlog = 0.0};
-        while (run.now_s() < deadline_s) {
-            if (!leased) run.dispatch->backlog += requests * unattended::step_s / due_s;
-            run.step();
-        }
-        ++sum.nights;
-        sum.in_time += !leased || (run.dispatch->backlog <= 0.0 && run.in_flight() < 1.0) ? 1 : 0;
-        sum.replicas += run.tally.replicas;
-        sum.replicas += run.run(day_s - due_s).replicas;
-    }
-}
-
 void print_deadlines() {
     Nights leased;
     Nights even;
     for (const Load& load : tenant_loads()) {
-        add_nights(load.day->seeded(1), true, leased);
-        add_nights(load.day->seeded(1), false, even);
+        run_nights(load.day->seeded(1), true, leased);
+        run_nights(load.day->seeded(1), false, even);
     }
     fmt::print("In time in {} of {} nights, on {:.1f}% of the GPU-hours of an even rate\n", leased.in_time,
-               leased.nights, 100.0 * leased.replicas / even.replicas);
+               leased.nights, 100.0 * leased.tally.replicas / even.tally.replicas);
 }
 
 // The fleet follows the replicas of the run without batch work.

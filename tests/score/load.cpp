@@ -38,6 +38,9 @@ const std::vector<LoadClass>& load_classes() {
                                                 {"lost-replicas", lost_replica_hours},
                                                 {"pools", pool_days},
                                                 {"budgets", budget_days},
+                                                {"batch", short_batch_days, true},
+                                                {"long-batch", long_batch_days, true},
+                                                {"deadlines", deadline_days, true},
                                                 {"disturbances", seeded_loads}};
     return classes;
 }

@@ -64,6 +64,11 @@ std::vector<Load> second_week_loads();
 std::vector<Load> tenant_loads();
 std::vector<Load> production_loads();
 
+// The tenants with batch work. The baseline is a gate at 80%, or with a deadline an even rate.
+std::vector<Load> short_batch_days();
+std::vector<Load> long_batch_days();
+std::vector<Load> deadline_days();
+
 // Generated days on the fluid fleet.
 std::vector<Load> wandering_days();
 std::vector<Load> small_days();
