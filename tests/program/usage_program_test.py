@@ -74,7 +74,7 @@ class Live(UsageCase):
         self.assertNotIn("\ndynaplan_backtest_saved_gpu_hours", planner.call("GET", "/metrics")[1])
         models.configure({"advisory": True, "scale_down_window_s": 1})
         until(lambda: self.total(models)["advised_gpu_hours"], "the advice has a price")
-        self.assertRegex(models.run("usage", "--if-startup-time", "10").stdout, r"IF STARTED IN 10 S\n.* at [\d.]+%\n")
+        self.assertRegex(models.run("usage", "--if-startup-time", "10").stdout, r"IF STARTED IN 10 S +USEFUL\n.* at [\d.]+% +\d+%\n")
         self.assertEqual(planner.call("GET", "/v1/usage?if_slo_attainment=x")[0], 400)
         until(lambda: re.search(r"ADVISED +STATUS\n\S+ +3/3 .* [12] +Advisory", models.run("status").stdout), "status shows the advice")
         models.run("pause")
@@ -148,7 +148,7 @@ class Stored(UsageCase):
         answer = json.loads(self.offline("usage", "--journal", "journal", "--last", "1d", "--json").stdout)
         self.assertEqual([[round(row[key], 3) for key in ("fixed_cost", "hpa_cost", "saved_cost_over_hpa")]
                           for row in (*answer["deployments"], answer["total"])], [[24, 16, 0], [2, 2, -6], [26, 18, -6]])
-        for line in (r"chat +2 +8 +16 +2.22 +72000 +99%\n", r"total +- +12 +24 ", "chat, code: some hours have no load history",
+        for line in (r"chat +2 +8 +16 +2.22 +72000 +99% +-\n", r"total +- +12 +24 ", "chat, code: some hours have no load history",
                      r"chat: no data from \S+ to \S+, \S+ to \S+\."):
             self.assertRegex(done.stdout, line)
         rows = list(csv.DictReader(io.StringIO(self.offline("usage", "chat", "--journal", "journal", "--hourly", "--csv").stdout)))
@@ -198,7 +198,7 @@ class Stored(UsageCase):
         blocks = self.write_days("chat", lambda load: load + 0.5)
         first = min(blocks)
         blocks |= {first + i: blocks[first + i][:200] + b"x" for i in range(12)}
-        blocks[first + 12] = ledger_records.block(first + 12, 1, 1, version=2)
+        blocks[first + 12] = ledger_records.block(first + 12, 1, 1, version=3)
         ledger_records.write(self.folder / "journal" / "chat.load", blocks, ledger_records.BLOCKS)
         done = self.offline("usage", "--journal", "journal", "--json")
         self.assertRegex(done.stderr, "chat.load: no load history in at least 1 hour, because the file is damaged.*\n.*a newer version")
