@@ -381,6 +381,11 @@ other{quantile="0.5"} NaN
     put("async_page", "pools", b"".join(b'llm_d_async_async_%s{pool_name="%s",direction="input"} 7\n' % (name, pool)
                                         for name in (b"inflight_requests", b"broker_backlog", b"tokens_total") for pool in (b"chat", b"code")))
     put("async_page", "huge", b"llm_d_async_async_queue_depth 1e308\nllm_d_async_async_broker_backlog_source_available 0\n")
+    put("async_page", "other", b"go_goroutines 12\n")
+    put("async_page", "negative", b"llm_d_async_async_inflight_requests -1\nllm_d_async_async_queue_depth NaN\n")
+    put("async_page", "cut", b'llm_d_async_async_inflight_requests{pool_name="ch')
+    put("batch_report", "prepaid", b'{"dispatcher":"a","in_flight":1,"prepaid":true}')
+    put("batch_report", "huge", b'{"dispatcher":"a","in_flight":9007199254740992,"isl":1e308,"osl":0}')
     put("batch_report", "all", b'{"dispatcher":"nightly","in_flight":12,"isl":2000.5,"cached_isl":9,"osl":500,"backlog":1000000000000,'
                                b'"deadline_in_s":-7.5}')
     put("batch_report", "least", rb'{"dispatcher":"<b>\"\n","in_flight":0}')

@@ -83,7 +83,7 @@ class Batch(OperateCase):
         self.addCleanup(processor.close)
         token = self.folder / "token"
         token.write_text("right")
-        settings = dict(re.findall(r"^ +(\w+): (\S+)", re.search(r"^ +llm_d_async:\n(.*?)```", GUIDE, re.M | re.S)[1], re.M))
+        settings = dict(re.findall(r"^ +(\w+): (\S+)", re.search(r"^llm_d_async:\n(.*?)```", GUIDE, re.M | re.S)[1], re.M))
         self.assertEqual(list(settings), ["url", "pool", "token_file"])
         models = self.models({"chat": 8}, {"max_gpu_budget": -1, "scale_down_window_s": 600}, replicas=2)
         models.configure({}, {"chat": {"llm_d_async": settings | {"url": processor.url, "token_file": str(token)}}})
