@@ -174,7 +174,7 @@ class Stored(UsageCase):
                          (None, 48, ["advice_below_setting", "advisory"]))
         self.assertAlmostEqual(code["advised_gpu_hours"] / 48, 5.1, delta=0.2)
         self.assertRegex(self.offline("usage", "--journal", "journal").stdout,
-                         r"WITH DYNAPLAN\nchat .* -\ncode .* 4\d\d at 9[\d.]+% \*\n(.*\n){3}"
+                         r"WITH DYNAPLAN +USEFUL\nchat .* - +-\ncode .* 4\d\d at 9[\d.]+% \* +-\n(.*\n){3}"
                          r"chat +smallest fleet: fixed 8 +48 +384 at [\d.]+% +288 at 99% +96 \(25%\) +768 +576 +192 \(25%\)\n"
                          r"code +none( +-){7}\n"
                          r"total +- +48 +384 .* 192 \(25%\)\n\n.*\nThe real GPU-hours are within \d+% of")
@@ -191,7 +191,7 @@ class Stored(UsageCase):
             self.assertLess(quick["gpu_hours"], slow["gpu_hours"])
         self.assertAlmostEqual(answer["total"]["what_if"][1]["cost"], sum(row["what_if"][1]["cost"] for row in answer["deployments"]))
         self.assertRegex(self.offline(*words).stdout,
-                         r"IF SET TO 99% +IF STARTED IN 0 S +IF STARTED IN 1800 S\nchat .*( +\d+ at [\d.]+%){3}\n")
+                         r"IF SET TO 99% +IF STARTED IN 0 S +IF STARTED IN 1800 S +USEFUL\nchat .*( +\d+ at [\d.]+%){3} +-\n")
         self.assertIn("--if-slo-attainment", self.offline("usage", "--if-slo-attainment", "0.95", code=2).stderr)
 
     def test_a_damaged_load_history_is_named_and_the_ledger_stands_in(self) -> None:
