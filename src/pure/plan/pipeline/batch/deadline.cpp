@@ -42,8 +42,8 @@ void DeadlinePlan::measure(double peak, double room, double elapsed_s) {
     room_ += (room - room_) * weight;
 }
 
-// A small step beyond its replicas outranks no reserve that another model holds. After a refusal it rests, so
-// that the model does not count as short of GPUs.
+// It asks in small steps, because a budget would favor a large request over the reserves of other models.
+// After a refusal it stops asking for a while, so that the model does not count as short of GPUs.
 void DeadlinePlan::use_prepaid_gpus(double wanted, const RoleOutcome& outcome) {
     constexpr double patience_s = 30.0;  // a shared budget has answered by then
     constexpr std::int64_t replicas_per_step = 4;
@@ -106,8 +106,8 @@ double DeadlinePlan::plan(const BacklogLoad& backlogs, const RoleOutcome& outcom
                                        : outcome.refused ? outcome.replicas
                                                          : outcome.most);
 
-    // A backlog that cannot end in time takes no GPU that the load of another model needs. What a budget has
-    // shows only by asking.
+    // A backlog that cannot end in time must not rank as load. The planner does not know a shared budget, so
+    // it gives up once it has been refused at that rank.
     if (need_.urgent > Replicas{0} && outcome.refused && in_reach < 1.0) urgent_in_vain_s_ += elapsed_s;
     const bool possible = share_with(outcome.most) >= 1.0 && urgent_in_vain_s_ < peak_window_s;
     need_.urgent = possible && waited_s_ >= backlogs.least_slack_s / 2.0 ? need_.replicas : Replicas{0};
