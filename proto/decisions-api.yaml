@@ -301,7 +301,7 @@ paths:
   /v1/history:
     get:
       summary: List one deployment's past decisions and load
-      description: See docs/guides/review.md. The root of a process with several deployments answers 422.
+      description: See docs/guides/monitoring.md#review-an-incident. The root of a process with several deployments answers 422.
       parameters:
         - {name: last, in: query, description: The length of the period., schema: {type: string, default: 24h}}
         - $ref: '#/components/parameters/from'

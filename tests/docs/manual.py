@@ -12,27 +12,30 @@ PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])
 FENCE = re.compile(r"^```(\w*) ?(\S*)\n(.*?)^```$", re.M | re.S)
 TIMEOUT_S = 120
 SAMPLES = ROOT / "docs/examples/samples"
-QUICKSTART = "docs/guides/quickstart.md"
+FIRST_STEPS = "docs/guides/schedulers.md"
+DYNAMO_ON_KUBERNETES = [f"docs/guides/dynamo.md#{section}" for section in (
+    "replace-the-graphs-planner", "v1beta1", "v1alpha1", "install-with-helm", "workers-that-publish-on-nats", "apply-the-plain-manifests")]
 
 # Pages and sections whose commands need more than a planner, and the test that runs them.
 TESTED_BY = {
-    QUICKSTART: "tests/docs/quickstart_test.py",
+    FIRST_STEPS + "#watch-your-engines": "tests/docs/first_steps_test.py",
+    FIRST_STEPS + "#get-a-first-decision": "tests/docs/first_steps_test.py",
     "docs/benchmarks/dynamo-planner.md": "tests/integration/dynamo/comparison_test.py",
-    "README.md#see-what-it-would-save": "tests/program/estimate_program_test.py",
     "docs/concepts/scaling.md#load-tests-and-outages": "tests/program/forget_program_test.py",
     "docs/guides/batch.md": "tests/program/batch_program_test.py",
     "docs/guides/estimate.md": "tests/program/estimate_program_test.py",
     "docs/guides/history.md": "tests/program/history_program_test.py",
-    "README.md#scale-three-models": "tests/integration/kubernetes/readme_test.py",
+    "README.md#scale-a-model-on-kubernetes": "tests/integration/kubernetes/readme_test.py",
     "docs/guides/incidents.md": "tests/integration/kubernetes/pause_test.py",
     "docs/guides/keda.md": "tests/integration/kubernetes/vllm_guide_test.py",
     "docs/guides/install.md": "tests/install/installation.py",
     "docs/guides/kubernetes.md": "tests/integration/kubernetes/guide_test.py",
-    "docs/guides/kubernetes-dynamo.md": "tests/integration/kubernetes/guide_test.py",
+    **dict.fromkeys(DYNAMO_ON_KUBERNETES, "tests/integration/kubernetes/guide_test.py"),
     "docs/guides/llm-d.md": "tests/integration/kubernetes/llm_d_guide_test.py",
     "docs/examples/drain-scheduler/": "tests/program/drain_program_test.py",
     "docs/guides/teams.md": "tests/integration/kubernetes/labels_test.py",
     "docs/guides/update.md": "tests/integration/kubernetes/operator_actions_test.py",
+    "docs/guides/upgrading.md#upgrade-with-helm": "tests/integration/kubernetes/guide_sequence_test.py",
     "docs/guides/vllm.md": "tests/integration/kubernetes/vllm_guide_test.py",
     "docs/examples/nats-and-etcd/": "tests/program/examples_test.py",
     "docs/examples/llama_cpp/": "tests/integration/llama/loop_test.py",

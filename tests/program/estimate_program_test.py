@@ -77,19 +77,17 @@ class RealPrometheus(Estimate):
     def one(self, name: str, *words: str) -> dict:
         return self.models("--selector", f"model_name={name}", *words)[name]
 
-    def test_the_commands_of_the_manual_run_and_the_sample_in_the_readme_has_their_form(self) -> None:
-        for page in ("README.md", "docs/guides/estimate.md"):
-            text = (ROOT / page).read_text()
-            commands = [command.text for command in manual.commands_in("", text) if "dynaplan estimate" in command.text]
-            self.assertTrue(commands)
-            for command in commands:
-                output = self.dynaplan(*shlex.split(command.replace(URL, self.url))[2:], "--period", self.periods["sample"])
-                if page == "README.md":
-                    lines = output.splitlines()
-                    self.assertIn(lines[0].split(), [line.split() for line in text.splitlines()])
-                    self.assertIn("\n".join(lines[5:7]), text)
-                    self.assertRegex(lines[1], r"^chat +7 +1000 +50 +2016 at 99.6% +\d+ at [\d.]+% +\d+% to \d+% +high$")
-                    self.assertIn("chat: counted 6 replicas of 2 GPUs, by the label pod.", lines)
+    def test_the_commands_of_the_guide_run_and_its_sample_has_their_form(self) -> None:
+        text = (ROOT / "docs/guides/estimate.md").read_text()
+        commands = [command.text for command in manual.commands_in("", text)]
+        commands.append(commands[0] + " --if-slo-attainment 95 --if-startup-time 10")
+        outputs = [self.dynaplan(*shlex.split(command.replace(URL, self.url))[2:], "--period", self.periods["sample"])
+                   for command in commands]
+        lines = outputs[0].splitlines()
+        self.assertIn(lines[0].split(), [line.split() for line in text.splitlines()])
+        self.assertIn("\n".join(lines[5:7]), text)
+        self.assertRegex(lines[1], r"^chat +7 +1000 +50 +2016 at 99.6% +\d+ at [\d.]+% +\d+% to \d+% +high$")
+        self.assertIn("chat: counted 6 replicas of 2 GPUs, by the label pod.", lines)
 
     def test_the_fleet_is_read_exactly_and_the_advice_is_near_what_the_load_needs(self) -> None:
         model = self.one("tight", "--ttft", "1000", "--itl", "50", "--startup-time", "60")

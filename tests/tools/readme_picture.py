@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes the pictures of the README and the monitoring guide, and prints the README's sample output.
+"""Makes the pictures of the README and the monitoring guide.
 
 One planner with the README's settings scales three models of stand-in vLLM engines through a wave of load, for 30 minutes.
 A local scheduler takes the place of Kubernetes.
@@ -74,9 +74,7 @@ def main(dynaplan: pathlib.Path, readme_ledgers: pathlib.Path) -> None:
             for model, wave in WAVES.items():
                 models.fleets[model].set_rate(rate(wave, elapsed))
             time.sleep(1)
-        for words in (["pause", "summ"], ["status"], ["usage", "--last", "7d"]):
-            print("$ dynaplan", *words)
-            print(models.run(*words).stdout, end="")
+        models.run("pause", "summ")
         with Browser(1200, 900) as browser:
             browser.visit(planner.url + "/")
             browser.until("!!document.querySelector('#usage tbody tr') && !!document.querySelector('#shared-gpus .chart').data")

@@ -1,4 +1,4 @@
-# Who the planner is, and what it may do: nothing beyond what it does (docs/guides/kubernetes-dynamo.md says what for). All within its own namespace.
+# Who the planner is, and what it may do: nothing beyond what it does (docs/guides/dynamo.md says what for). All within its own namespace.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

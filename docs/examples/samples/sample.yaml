@@ -1,4 +1,4 @@
-# A planner for fpm-trace.jsonl.gz, which `dynaplan publish` sends. See docs/guides/quickstart.md.
+# A planner for fpm-trace.jsonl.gz, which `dynaplan publish` sends. See docs/guides/schedulers.md.
 mode: agg
 ttft: 2000  # ms
 itl: 20     # ms

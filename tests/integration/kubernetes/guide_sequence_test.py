@@ -14,13 +14,13 @@ from labels_test import FAST, LabelCase
 sys.path.append(str(ROOT / "tests/docs"))
 import manual  # noqa: E402
 
-README, GUIDES = "README.md#scale-three-models", "docs/guides/"
+README, GUIDES = "README.md#scale-a-model-on-kubernetes", "docs/guides/"
 MODELS = ("chat", "code", "summ")
 LLM_D = "optimized-baseline-decode"
 # In the order of the test, with the Deployments that each page assumes.
 PAGES = {"vllm.md": ["vllm"], "kubernetes.md": ["search", "translate", "translate-spot"], "keda.md": [], "incidents.md": [],
-         "update.md": [], "llm-d.md": [LLM_D, "qwen-kserve"], "teams.md": []}
-OTHER_INSTALLATIONS = (GUIDES + "kubernetes-dynamo.md", GUIDES + "vllm.md#install-without-helm")
+         "update.md": [], "llm-d.md": [LLM_D, "qwen-kserve"], "teams.md": [], "upgrading.md#upgrade-with-helm": []}
+OTHER_INSTALLATIONS = (GUIDES + "dynamo.md", GUIDES + "vllm.md#install-without-helm")
 UNINSTALL = GUIDES + "kubernetes.md#remove-the-release"
 NEEDS_CONTAINER = re.compile(r"kubectl (logs|port-forward)|curl ")
 ONLY_READS = re.compile(r"kubectl (-n \S+ )?(describe|wait|rollout status)|dynaplan (status|usage)")
@@ -53,13 +53,13 @@ class SequenceCase(LabelCase):
         for name in (*MODELS, "chat-v2"):
             self.write_manifest(name)
         self.create(*MODELS)
-        install, *adopt, pause, _, _ = commands_of(README)
+        install, *adopt, _, _, pause = commands_of(README)
         self.run_command(install)
         for name in MODELS:
             self.shell("\n".join(command.text.replace("chat", name) for command in adopt))
         self.assert_scaled("the README's installation")
         self.assertEqual(self.checked, set(MODELS))
-        self.readme_pause = pause
+        self.readme_pause = pause._replace(text=pause.text.replace("chat", "summ"))  # the guides go on with chat
 
     def start_engine(self, pod: dict, address: str) -> None:
         super().start_engine(pod, address)

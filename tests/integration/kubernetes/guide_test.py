@@ -1,4 +1,4 @@
-"""Runs the commands of the two Kubernetes guides."""
+"""Runs the commands of the guides for Kubernetes and for Dynamo."""
 
 import json
 import re
@@ -11,7 +11,7 @@ from harness.support import ROOT, until
 from harness.workloads import pod_template
 
 GUIDE = (ROOT / "docs/guides/kubernetes.md").read_text()
-DYNAMO_GUIDE = (ROOT / "docs/guides/kubernetes-dynamo.md").read_text()
+DYNAMO_GUIDE = (ROOT / "docs/guides/dynamo.md").read_text()
 SECTIONS = [(section.partition("\n")[0], re.findall(r"```sh\n(.*?)```", section, re.S))
             for section in re.split(r"^#+ ", GUIDE + DYNAMO_GUIDE, flags=re.M) if "```sh" in section]
 SCRIPTS = {title: "".join(blocks) for title, blocks in SECTIONS}

@@ -12,12 +12,14 @@ import yaml
 from live_programs import Program
 
 import guide_test
+from events_test import assert_describes
 from harness.proxy import Fault
 from harness.support import ROOT, until
 from harness.workloads import CALM, OVERLOAD, QUICK, WorkloadCase, workload_rules
+from labels_test import FAST
 
 GUIDE = (ROOT / "docs/guides/vllm.md").read_text()
-INSTALL, ADD, CONNECT, SHOW, PRE_STOP, ENABLE, MANIFESTS = re.findall(r"```sh\n(.*?)```", GUIDE, re.S)
+INSTALL, ADD, SHOW, CONNECT, PRE_STOP, ENABLE, CHANGE, MANIFESTS = re.findall(r"```sh\n(.*?)```", GUIDE, re.S)
 KEDA_GUIDE = (ROOT / "docs/guides/keda.md").read_text()
 
 
@@ -33,18 +35,27 @@ class VllmGuide(WorkloadCase):
         return self.run_pod(self.planner_pods()[0], settings)
 
     def test_from_advice_to_scaling(self):
-        planner = self.install(INSTALL + ADD, QUICK)
-        # Logs and port forwarding need a real kubelet, so only their target is checked.
-        self.run_tool("kubectl", "get", *{line.split()[2] for line in CONNECT.splitlines()})
+        planner = self.install(INSTALL + ADD, FAST)
+        # Commands in a pod and port forwarding need a real kubelet, so only their target is checked.
+        self.run_tool("kubectl", "get", *{line.split()[2] for line in (SHOW + CONNECT).splitlines()})
         self.rate = OVERLOAD
-        show = SHOW.replace("127.0.0.1:9086", planner.listen)
-        until(lambda: self.shell(show, check=False).stdout.split()[1:] not in ([], ["1"]), "more replicas are recommended")
+        show = f"{self.dynaplan} {SHOW.partition('-- dynaplan')[2].strip()} --url {planner.url}"
+        table = until(lambda: re.search(r"(.*)\nvllm +1/1 .* of 99% +- +([2-9]|\d\d) ", self.shell(show).stdout),
+                      "more replicas are advised")
+        self.assertLessEqual(set(re.findall(r"(?m)^\| `([A-Z]+)` \|", GUIDE)), set(table[1].split()))
         self.assertEqual(self.desired(), 1)
 
         self.rate = CALM
         self.shell(PRE_STOP + ENABLE)
         self.assert_follows_load(self.desired)
         planner.err.until(re.search("`(decision 0: .*?)`", GUIDE)[1])
+
+        (pod,) = self.planner_pods()
+        self.shell(CHANGE)
+        planner.sync_volumes()
+        until(lambda: "of 24 GPUs" in self.shell(show).stdout, "the new budget applies")
+        assert_describes(self, "deployment", "vllm", "Normal", "Accepted", "Dynaplan scales the model vllm with ttft 1000 ms")
+        self.assertEqual(self.planner_pods()[0]["metadata"]["name"], pod["metadata"]["name"])
         self.assertEqual([event["requestURI"] for event in self.audit()
                           if event["responseStatus"]["code"] == 403 or "nvidia.com" in event["requestURI"]], [])
 

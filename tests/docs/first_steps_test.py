@@ -1,4 +1,4 @@
-"""Types each section of the quickstart into a shell, in an empty directory."""
+"""Types the first steps without Kubernetes into a shell, in an empty directory."""
 
 import contextlib
 import os
@@ -17,7 +17,7 @@ sys.path.append(str(manual.ROOT / "tests/support"))
 from fake_vllm import FakeVllm  # noqa: E402
 
 
-class Quickstart(unittest.TestCase):
+class FirstSteps(unittest.TestCase):
     def follow(self, section, replace, once_serving=lambda url: None):
         """Returns the terminal's output. `replace` is a text of the page, and what stands for it in the test."""
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -27,7 +27,7 @@ class Quickstart(unittest.TestCase):
             try:
                 url = ""
                 for place, command in manual.commands():
-                    if place == f"{manual.QUICKSTART}#{section}":
+                    if place == f"{manual.FIRST_STEPS}#{section}":
                         print(manual.isolated(command.replace(*replace), url), file=shell.stdin, flush=True)
                         if command.startswith("dynaplan serve"):
                             url = manual.logged(shell, log)
@@ -53,14 +53,10 @@ class Quickstart(unittest.TestCase):
 
     def test_it_reaches_an_acknowledged_decision(self):
         output = self.follow("get-a-first-decision", ("/usr/share/doc/dynaplan", str(manual.ROOT)))
-        self.assertRegex(output, r"scale decode to [2-8]\n")
+        self.assertRegex(output, r"scale to [2-8]\n")
         self.assertIn('"decision_id":0,"state":"acknowledged"', output)
         self.assertRegex(output, r"(?is)recommend:.*stabilize:.*hold:.*limit:")
         self.assertTrue((self.directory / "first-decision/report.html").is_file())
-
-    def test_no_other_section_has_commands(self):
-        self.assertEqual({place.partition("#")[2] for place, _ in manual.commands() if place.startswith(manual.QUICKSTART)},
-                         {"watch-your-engines", "get-a-first-decision"})
 
 
 if __name__ == "__main__":
