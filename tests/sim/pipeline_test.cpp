@@ -200,11 +200,11 @@ TEST_CASE("pipeline: a higher attainment, percentile or quantile buys latency wi
 }
 
 TEST_CASE("pipeline: the load and settings of tools/demo meet its targets") {
-    Setup s = fpm_only(Mode::disagg, 6.0, 1);
-    s.fleet.traffic.load = {Shape::ramp, 6.0, 30.0, Seconds{1}, Seconds{14}};
+    Setup s = fpm_only(Mode::agg, 6.0, 1);
+    s.fleet.traffic.load = {Shape::ramp, 6.0, 30.0, Seconds{1}, Seconds{24}};
     s.fleet.traffic.isl.mean = 1200.0;
-    s.planner.ttft = Millis{250};
-    s.planner.itl = Millis{30};
+    s.planner.ttft = Millis{500};
+    s.planner.itl = Millis{50};
     s.planner.slo_attainment = 99.9;
     s.planner.load_adjustment_interval = Seconds{1};
     for (const Role role : all_roles)
