@@ -19,7 +19,7 @@ class CiRun(unittest.TestCase):
             root = pathlib.Path(folder)
             shutil.copytree(ROOT / ".ci", root / ".ci")
             (root / "tools").mkdir()
-            (root / "tools/test").write_text(f'#!/bin/sh\ncase "$*" in\n"") {plain} ;;\n"--suite lint") {lint} ;;\nesac\n')
+            (root / "tools/test").write_text(f'#!/bin/sh\ncase "$*" in\n"") {plain} ;;\n"--suite clang-tidy") {lint} ;;\nesac\n')
             (root / "tools/score").write_text(f'#!/bin/sh\n[ "$*" = --check ] || exit 2\n{score}\n')
             for name in "test", "score":
                 (root / "tools" / name).chmod(0o755)
