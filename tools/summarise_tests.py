@@ -8,15 +8,21 @@ print. A test without such a line counts as one case. A test that ended badly th
 
 Each test with skipped cases is listed, with the lines "skipped: CASE (REASON)" that it printed. doctest counts a case that
 returned for lack of a server as passed; its line "skipped while running: CASE (REASON)" makes it a skipped one.
+A case is skipped only if it ran in none of the logs, and then counts once. What a filter leaves out is skipped only if no test of
+the build folder selects it (skipped_cases.py).
 
 Exit code: 0 when at least one case ran and none failed, else 1.
 """
 
 import argparse
 import json
+import pathlib
 import re
 import sys
+from collections import defaultdict
 from dataclasses import dataclass
+
+import skipped_cases
 
 DOCTEST = re.compile(r"\[doctest\] test cases:\s*(\d+)\s*\|\s*(\d+) passed\s*\|\s*(\d+) failed\s*\|\s*(\d+) skipped")
 OWN = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$", re.MULTILINE)
@@ -51,7 +57,7 @@ def cases_in(stdout: str) -> Counts | None:
     doctest = DOCTEST.findall(text)
     if doctest:
         left = len({case for running, case, _ in SKIPPED.findall(text) if running})
-        return Counts(*(sum(int(row[column]) for row in doctest) for column in (1, 2, 3))) + Counts(passed=-left, skipped=left)
+        return Counts(*(sum(int(row[column]) for row in doctest) for column in (1, 2))) + Counts(passed=-left, skipped=left)
     own = OWN.findall(text)
     if own:
         passed, failed, skipped = own[-1]  # the closing line, not one that a sub-step printed before
@@ -60,7 +66,7 @@ def cases_in(stdout: str) -> Counts | None:
 
 
 def count_test(record: dict) -> Counts:
-    """The cases of one line of testlog.json."""
+    """The cases of one line of testlog.json, without those that a filter left out."""
     result = record.get("result", "")
     cases = cases_in(record.get("stdout") or "")
     if result == "SKIP":
@@ -78,9 +84,17 @@ def why_skipped(record: dict) -> str:
     reasons = sorted({reason for _, _, reason in SKIPPED.findall(text)})
     if not reasons and record.get("result") == "SKIP":
         reasons = [line for line in OWN.sub("", text + (record.get("stderr") or "")).splitlines() if line.strip()][-1:]
-    if any(int(row[3]) for row in DOCTEST.findall(text)):
-        reasons.append("left out by a filter, or only for --long")
     return "; ".join(reasons) or "no reason given"
+
+
+def run_of(record: dict, build: pathlib.Path) -> skipped_cases.Run:
+    text, name = COLOUR.sub("", record.get("stdout") or ""), record.get("name", "?")
+    count = count_test(record).skipped
+    skips = {case: reason for _, case, reason in SKIPPED.findall(text)} if count else {}
+    skips |= {f"{name} {number}": why_skipped(record) for number in range(count - len(skips))}  # those without a name
+    left_out = [int(row[3]) for row in DOCTEST.findall(text)]
+    return skipped_cases.Run(name, tuple(record.get("command") or ()), build, record.get("result") in GOOD,
+                             sum(left_out) if left_out else None, skips)
 
 
 def failed_cases(record: dict) -> list[str]:
@@ -89,31 +103,30 @@ def failed_cases(record: dict) -> list[str]:
     return [method or f"{case} ({place})" for case, place, method in FAILED_CASE.findall(text)][:5]
 
 
-def count_log(path: str) -> tuple[Counts, list[str]]:
-    """Counts one file; a file that cannot be read, and a line that is no record, are failures with a message."""
-    total, messages = Counts(), []
+def count_log(path: str) -> tuple[Counts, list[str], list[skipped_cases.Run]]:
+    """Counts what passed and failed in one file; a file that cannot be read, and a line that is no record, are failures with a message."""
+    total, messages, runs = Counts(), [], []
     try:
         with open(path, encoding="utf-8", errors="replace") as file:
             lines = file.readlines()
     except OSError as error:
-        return Counts(failed=1), [f"{path}: no test log ({error.strerror})"]
+        return Counts(failed=1), [f"{path}: no test log ({error.strerror})"], []
     for number, line in enumerate(lines, 1):
         if not line.strip():
             continue
         try:
             record = json.loads(line)
             counts = count_test(record)
+            runs.append(run_of(record, pathlib.Path(path).resolve().parent.parent))
         except (ValueError, AttributeError, TypeError):
             total += Counts(failed=1)
             messages.append(f"{path}:{number}: not a record of a test")
             continue
-        total += counts
-        if counts.skipped:
-            messages.append(f"skipped: {record.get('name', '?')} ({counts.skipped}: {why_skipped(record)})")
+        total += Counts(counts.passed, counts.failed)
         if counts.failed:
             messages.append(f"failed: {record.get('name', '?')} ({record.get('result', '?')}, {counts.line()})")
             messages += [f"failed:   {case}" for case in failed_cases(record)]
-    return total, messages
+    return total, messages, runs
 
 
 def main(arguments: list[str]) -> int:
@@ -122,12 +135,20 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--failure", action="append", default=[], metavar="TEXT",
                         help="something that failed outside a test, such as the build: one failed case each")
     options = parser.parse_args(arguments)
-    total = Counts()
+    total, failures, runs = Counts(), [], []
     for path in options.logs:
-        counts, messages = count_log(path)
+        counts, messages, its_runs = count_log(path)
         total += counts
-        for message in messages:
-            print(message)
+        failures += messages
+        runs += its_runs
+    skipped = defaultdict(list)
+    for test, reason in skipped_cases.ran_nowhere(runs):
+        skipped[test].append(reason)
+    for test, reasons in skipped.items():
+        total += Counts(skipped=len(reasons))
+        print(f"skipped: {test} ({len(reasons)}: {'; '.join(sorted(set(reasons)))})")
+    for message in failures:
+        print(message)
     for text in options.failure:
         total += Counts(failed=1)
         print(f"failed: {text}")

@@ -5,6 +5,8 @@ test('tidy', python, args: [source_root / 'tools' / 'tidy.py', source_root], sui
 foreach name : ['tidy_test', 'summarise_tests_test', 'layer_tests_test', 'unity_test', 'ci_run_test']
   test(name, python, args: [files(name + '.py')], suite: 'lint')
 endforeach
+sample_cases = executable('sample_cases', 'sample_cases.cpp', dependencies: test_dep)
+test('skipped_cases_test', python, args: [files('skipped_cases_test.py'), sample_cases], suite: 'lint', timeout: 120)
 test('long_parts_test', python, args: [files('long_parts_test.py'), meson.project_build_root()], suite: 'lint')
 test('clang_format', python, args: [files('clang_checks.py'), source_root], suite: 'lint')
 # Checks for the files that exempt_files.txt does not list. clang-tidy also applies a few to all of src/pure.

@@ -28,7 +28,7 @@ def record(result: str, stdout: str = "", name: str = "core") -> dict:
 
 class CountTest(unittest.TestCase):
     def test_doctest_line_is_read(self):
-        self.assertEqual(summarise.count_test(record("FAIL", DOCTEST)), Counts(10, 2, 3))
+        self.assertEqual(summarise.count_test(record("FAIL", DOCTEST)), Counts(10, 2, 0))
 
     def test_doctest_line_is_read_in_colour(self):
         line = "\x1b[0;36m[doctest] \x1b[0mtest cases: \x1b[0;32m4\x1b[0m | \x1b[0;32m4 passed\x1b[0m | 0 failed | 0 skipped"
@@ -36,7 +36,7 @@ class CountTest(unittest.TestCase):
 
     def test_two_doctest_runs_in_one_test_are_added(self):
         line = "[doctest] test cases: 4 | 3 passed | 0 failed | 1 skipped\n"
-        self.assertEqual(summarise.count_test(record("OK", line + line)), Counts(6, 0, 2))
+        self.assertEqual(summarise.count_test(record("OK", line + line)), Counts(6, 0, 0))
 
     def test_own_closing_line_is_read_and_the_last_one_counts(self):
         text = "models: 3 passed, 0 failed\n5 passed, 0 failed\nall kinds\n9 passed, 0 failed, 2 skipped\n"
@@ -72,7 +72,7 @@ class CountTest(unittest.TestCase):
     def test_a_crash_after_a_clean_closing_line_is_still_a_failed_case(self):
         clean = "[doctest] test cases: 4 | 4 passed | 0 failed | 0 skipped\n"
         self.assertEqual(summarise.count_test(record("FAIL", clean)), Counts(4, 1, 0))
-        self.assertEqual(summarise.count_test(record("TIMEOUT", DOCTEST)), Counts(10, 3, 3))
+        self.assertEqual(summarise.count_test(record("TIMEOUT", DOCTEST)), Counts(10, 3, 0))
 
     def test_failed_cases_count_even_when_the_exit_code_hid_them(self):
         self.assertEqual(summarise.count_test(record("OK", "3 passed, 1 failed\n")), Counts(3, 1, 0))
@@ -100,8 +100,8 @@ class SummaryTest(unittest.TestCase):
 
     def test_logs_are_added(self):
         one = self.log("one.json", json.dumps(record("OK", "5 passed, 0 failed\n")), json.dumps(record("OK")))
-        two = self.log("two.json", json.dumps(record("SKIP")), "")
-        self.assertEqual(self.run_main(one, two), (0, ["skipped: core (1: no reason given)", "6 passed, 0 failed, 1 skipped"]))
+        two = self.log("two.json", json.dumps(record("SKIP", name="data")), "")
+        self.assertEqual(self.run_main(one, two), (0, ["skipped: data (1: no reason given)", "6 passed, 0 failed, 1 skipped"]))
 
     def test_skipped_is_named_only_when_some_were(self):
         self.assertEqual(self.run_main(self.log("one.json", json.dumps(record("OK")))), (0, ["1 passed, 0 failed"]))

@@ -107,7 +107,6 @@ class Disk(unittest.TestCase):
             subprocess.run(["mount", "-o", "remount,size=64m", str(journal)], check=True)
         self.degrades_and_recovers(planner, engines, "No space left", make_room)
 
-    @unittest.skipUnless("DYNAPLAN_LONG" in os.environ, "fills 16 MiB of buffer: only with tools/test --long")
     def test_a_journal_that_is_full_for_long_drops_counts_and_says_so_in_the_next_segment(self) -> None:
         engines = self.enterContext(Engines(LOAD, "--engines", "10", "--rate", "2000", "--drops"))
         planner = self.planner(engines)
@@ -267,4 +266,6 @@ class Disk(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    if "DYNAPLAN_LONG" not in os.environ:  # it fills 16 MiB of buffer
+        del Disk.test_a_journal_that_is_full_for_long_drops_counts_and_says_so_in_the_next_segment
     case_runner.run()
