@@ -52,40 +52,36 @@ MAY_USE = {name: uses | {name} for name, uses in {**PURE, **EDGE}.items()}
 MAY_USE["app"] = set(MAY_USE) | {"app"}
 
 # The sibling subfolders that each subfolder of a layer may include. Files directly in the layer may include all of them.
-_ADAPTERS = {"adapters", "adapters/kube"}
-_BELOW_CLI = {"config", "models", "input", "usage", "watch", "serve"} | _ADAPTERS
+_BELOW_CLI = {"config", "models", "input", "usage", "watch", "serve", "adapters"}
 SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
     "app": {
-        "config": {"config/labels"},
-        "config/labels": {"config"},
+        "config": set(),
         "input": {"config"},
-        **{name: {"config"} | _ADAPTERS for name in _ADAPTERS},
+        "adapters": {"config"},
         "usage": {"config"},
         "retention": {"config"},
-        "watch": {"config", "input", "usage", "retention"} | _ADAPTERS,
-        "models": {"config", "config/labels"},
-        "serve": {"config", "config/labels", "input", "models", "usage", "watch", "retention"} | _ADAPTERS,
+        "watch": {"config", "input", "usage", "retention", "adapters"},
+        "models": {"config"},
+        "serve": {"config", "input", "models", "usage", "watch", "retention", "adapters"},
         "cli": _BELOW_CLI,
         **{f"cli/{name}": _BELOW_CLI | {"cli"} for name in ("live", "replay", "decisions", "simulate", "profile", "forecast")},
         "cli/operate": _BELOW_CLI | {"cli", "cli/decisions"},
     },
     "wire": {
         "base": set(),
-        **{name: {"base"} for name in ("fpm", "plane", "profile", "metrics", "stock", "prompt")},
+        **{name: {"base"} for name in ("fpm", "plane", "profile", "metrics")},
         "discovery": {"base", "plane"},
         "kube": {"base", "plane", "discovery"},
-        "replicas": {"base", "kube"},
         "step": {"base", "fpm"},
         "journal": {"step"},
-        "known": {"base"},
-        "trace": {"base", "fpm", "known", "prompt"},
+        "trace": {"base", "fpm"},
     },
     "core": {"fields": set()},
     "forecast": {"base": set(), "load": set(), "prophet": {"base"}, "arima": {"base", "prophet"}},
     "net": {"http": set(), "etcd": {"http"}, "kube": {"http"}},
     "bus": {"nats": set(), "zmq": set()},
     "connector": {"etcd": set(), "file": set(), "kube": set(), "global": set()},
-    "traffic": {"frontend": set(), "models": set(), "replica": set()},
+    "traffic": {"models": set()},
     "runtime": {"api": set()},
     "observe": {"journal": set()},
     "plan": {

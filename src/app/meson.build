@@ -4,7 +4,7 @@ app_settings = {'include_directories': app_root, 'implicit_include_directories':
 
 # A library of its own, so that the fuzz targets need no network code.
 app_config_src = files(
-  'config/labels/annotations.cpp',
+  'config/annotations.cpp',
   'config/config_app_fields.cpp', 'config/config_async.cpp', 'config/config_deployments.cpp', 'config/config_document.cpp', 'config/config_dynamo.cpp',
   'config/config_gateway.cpp', 'config/config_gather.cpp', 'config/config_json.cpp', 'config/config_kubernetes_fields.cpp', 'config/config_later_fields.cpp',
   'config/config_lists.cpp', 'config/config_load.cpp', 'config/config_login.cpp', 'config/config_pools.cpp', 'config/config_reference.cpp',
@@ -28,10 +28,10 @@ app_serve_src = files(
   'input/mapped_segment.cpp', 'input/temporary_spool.cpp',
   'input/files.cpp', 'input/journal_files.cpp', 'input/profile_files.cpp', 'input/request_files.cpp', 'input/runtime_trace.cpp',
   'input/trace_files.cpp', 'input/trace_totals.cpp', 'input/traffic_history.cpp', 'input/warm_up.cpp', 'input/prometheus_history.cpp',
-  'adapters/engine_pools.cpp', 'adapters/jitter.cpp', 'adapters/kube/kube_access.cpp', 'adapters/kube/kube_service.cpp', 'adapters/kube/kube_start.cpp', 'adapters/live_etcd.cpp',
-  'adapters/live_global_store.cpp', 'adapters/kube/kube_pauses.cpp', 'adapters/kube/live_kubernetes.cpp', 'adapters/kube/live_lease.cpp', 'adapters/live_scale_requests.cpp',
+  'adapters/engine_pools.cpp', 'adapters/jitter.cpp', 'adapters/kube_access.cpp', 'adapters/kube_service.cpp', 'adapters/kube_start.cpp', 'adapters/live_etcd.cpp',
+  'adapters/live_global_store.cpp', 'adapters/kube_pauses.cpp', 'adapters/live_kubernetes.cpp', 'adapters/live_lease.cpp', 'adapters/live_scale_requests.cpp',
   'adapters/live_sources.cpp', 'adapters/live_store.cpp', 'adapters/live_traffic.cpp', 'adapters/preflight.cpp',
-  'adapters/kube/kube_facts.cpp', 'adapters/kube/own_pods.cpp', 'adapters/live_async.cpp', 'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp',
+  'adapters/kube_facts.cpp', 'adapters/own_pods.cpp', 'adapters/live_async.cpp', 'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp',
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
   'watch/batch_metrics.cpp', 'watch/pool_metrics.cpp', 'watch/quota_metrics.cpp', 'watch/shared_gpus.cpp', 'watch/usage_metrics.cpp',

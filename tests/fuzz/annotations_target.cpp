@@ -4,7 +4,7 @@
 #include <sstream>
 #include <string>
 
-#include "app/config/labels/annotations.hpp"
+#include "app/config/annotations.hpp"
 #include "fuzz/targets.hpp"
 
 namespace dynaplan::fuzz {

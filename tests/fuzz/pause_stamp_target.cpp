@@ -1,7 +1,7 @@
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
 #include "wire/kube/pause_annotations.hpp"
-#include "wire/replicas/pause_orders.hpp"
+#include "wire/kube/pause_orders.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -1,7 +1,7 @@
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
+#include "wire/kube/pause.hpp"
 #include "wire/kube/pause_annotations.hpp"
-#include "wire/replicas/pause.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "fuzz/targets.hpp"
-#include "wire/prompt/prefix_reuse.hpp"
+#include "wire/trace/prefix_reuse.hpp"
 #include "wire/trace/request_trace_reader.hpp"
 #include "wire/trace/time_extent.hpp"
 #include "wire/trace/traffic_windows.hpp"

@@ -2,7 +2,7 @@
 
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/stock/stock_file.hpp"
+#include "wire/trace/stock_file.hpp"
 
 namespace dynaplan::fuzz {
 

@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "wire/replicas/pod_list.hpp"
+#include "wire/kube/pod_list.hpp"
 
 namespace dynaplan::wire {
 

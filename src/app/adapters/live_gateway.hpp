@@ -8,7 +8,7 @@
 
 #include "app/config/config_app.hpp"
 #include "runtime/service.hpp"
-#include "traffic/frontend/gateway_figures.hpp"
+#include "traffic/gateway_figures.hpp"
 
 namespace dynaplan::app {
 

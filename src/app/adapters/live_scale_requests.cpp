@@ -7,7 +7,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "app/adapters/kube/kube_access.hpp"
+#include "app/adapters/kube_access.hpp"
 #include "connector/global/graph_book.hpp"
 #include "connector/kube/kube_graphs.hpp"
 

@@ -10,15 +10,15 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/engine_pools.hpp"
-#include "app/adapters/kube/kube_service.hpp"
-#include "app/adapters/kube/own_pods.hpp"
+#include "app/adapters/kube_service.hpp"
+#include "app/adapters/own_pods.hpp"
 #include "app/adapters/router_workers.hpp"
 #include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"
 #include "app/adapters/watched_file.hpp"
 #include "app/config/target_file.hpp"
 #include "core/plural.hpp"
-#include "traffic/replica/replica_scraper.hpp"
+#include "traffic/replica_scraper.hpp"
 #include "traffic/scrape_fleet.hpp"
 
 namespace dynaplan::app {

@@ -14,7 +14,7 @@
 #include "app/adapters/engine_pools.hpp"
 #include "app/adapters/etcd_access.hpp"
 #include "app/adapters/jitter.hpp"
-#include "app/adapters/kube/kube_access.hpp"
+#include "app/adapters/kube_access.hpp"
 #include "app/adapters/live_scrape.hpp"
 #include "app/adapters/source_parts.hpp"
 #include "bus/nats/nats_adapter.hpp"

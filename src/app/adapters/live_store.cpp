@@ -6,9 +6,9 @@
 #include <spdlog/spdlog.h>
 #include <boost/asio/steady_timer.hpp>
 
-#include "app/adapters/kube/live_lease.hpp"
 #include "app/adapters/live_etcd.hpp"
 #include "app/adapters/live_global_store.hpp"
+#include "app/adapters/live_lease.hpp"
 #include "connector/file/file_store_thread.hpp"
 #include "decision/memory_store.hpp"
 

@@ -8,7 +8,7 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/jitter.hpp"
-#include "app/adapters/kube/kube_service.hpp"
+#include "app/adapters/kube_service.hpp"
 #include "app/adapters/live_gateway.hpp"
 #include "app/adapters/scrape_parts.hpp"
 #include "app/adapters/source_parts.hpp"
@@ -16,7 +16,7 @@
 #include "discovery/roster.hpp"
 #include "net/base64.hpp"
 #include "net/http/url.hpp"
-#include "traffic/frontend/frontend_source.hpp"
+#include "traffic/frontend_source.hpp"
 #include "traffic/prometheus_source.hpp"
 #include "traffic/reference_queries.hpp"
 #include "traffic/scrape_source.hpp"

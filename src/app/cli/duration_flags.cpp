@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
-#include "core/fields/duration.hpp"
+#include "core/duration.hpp"
 
 namespace dynaplan::app {
 

@@ -9,7 +9,7 @@
 #include <sstream>
 #include <vector>
 
-#include "core/fields/edit_distance.hpp"
+#include "core/edit_distance.hpp"
 
 namespace dynaplan::app {
 

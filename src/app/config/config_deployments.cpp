@@ -9,10 +9,10 @@
 #include <set>
 #include <utility>
 
+#include "app/config/annotations.hpp"
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 #include "app/config/config_workloads.hpp"
-#include "app/config/labels/annotations.hpp"
 #include "core/algorithm_choice.hpp"
 #include "core/fields/config_field.hpp"
 

@@ -17,7 +17,7 @@
 #include "app/config/config_words.hpp"
 #include "app/config/config_workloads.hpp"
 #include "core/algorithm_choice.hpp"
-#include "core/fields/duration.hpp"
+#include "core/duration.hpp"
 #include "usage/baseline.hpp"
 
 namespace dynaplan::app {

@@ -2,9 +2,9 @@
 #include <utility>
 #include <vector>
 
+#include "app/config/annotations.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/config/config_lists.hpp"
-#include "app/config/labels/annotations.hpp"
 #include "core/algorithm_choice.hpp"
 
 namespace dynaplan::app {

@@ -3,7 +3,7 @@
 #include "app/config/config_describe.hpp"
 #include "app/config/config_lists.hpp"
 #include "app/config/config_value.hpp"
-#include "core/fields/duration.hpp"
+#include "core/duration.hpp"
 
 namespace dynaplan::app {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "app/config/config_words.hpp"
-#include "core/fields/duration.hpp"
+#include "core/duration.hpp"
 
 namespace dynaplan::app {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "core/result.hpp"
 #include "traffic/history_fleet.hpp"
-#include "wire/prompt/prefix_reuse.hpp"
+#include "wire/trace/prefix_reuse.hpp"
 #include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 #include "wire/trace/time_extent.hpp"

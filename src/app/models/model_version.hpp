@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "app/config/annotations.hpp"
 #include "app/config/config_deployments.hpp"
-#include "app/config/labels/annotations.hpp"
 
 namespace dynaplan::app {
 

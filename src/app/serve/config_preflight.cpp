@@ -6,7 +6,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "app/adapters/kube/kube_access.hpp"
+#include "app/adapters/kube_access.hpp"
 #include "app/adapters/live_traffic.hpp"
 #include "app/adapters/preflight.hpp"
 #include "app/adapters/scrape_parts.hpp"

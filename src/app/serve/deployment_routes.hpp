@@ -26,7 +26,7 @@
 #include "app/watch/shared_gpus.hpp"
 #include "net/http/router.hpp"
 #include "runtime/shared_budget.hpp"
-#include "traffic/frontend/ticker.hpp"
+#include "traffic/ticker.hpp"
 
 namespace dynaplan::app {
 

@@ -6,7 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "app/adapters/jitter.hpp"
-#include "app/adapters/kube/kube_access.hpp"
+#include "app/adapters/kube_access.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/json_nearest.hpp"

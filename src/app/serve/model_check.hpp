@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "app/adapters/kube/kube_start.hpp"
+#include "app/adapters/kube_start.hpp"
 #include "app/models/desired_models.hpp"
 
 namespace dynaplan::app {

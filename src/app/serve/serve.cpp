@@ -23,7 +23,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/thread_pool.hpp>
 
-#include "app/adapters/kube/kube_start.hpp"
+#include "app/adapters/kube_start.hpp"
 #include "app/adapters/watched_file.hpp"
 #include "app/input/runtime_trace.hpp"
 #include "app/serve/config_copy.hpp"

@@ -21,8 +21,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 
-#include "app/adapters/kube/kube_start.hpp"
-#include "app/adapters/kube/live_kubernetes.hpp"
+#include "app/adapters/kube_start.hpp"
+#include "app/adapters/live_kubernetes.hpp"
 #include "app/adapters/live_scale_requests.hpp"
 #include "app/adapters/live_sources.hpp"
 #include "app/adapters/live_store.hpp"
@@ -40,7 +40,7 @@
 #include "runtime/api/api.hpp"
 #include "runtime/news.hpp"
 #include "runtime/service.hpp"
-#include "traffic/frontend/ticker.hpp"
+#include "traffic/ticker.hpp"
 
 namespace dynaplan::app {
 

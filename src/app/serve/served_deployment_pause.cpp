@@ -5,8 +5,8 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include "app/adapters/kube/kube_pauses.hpp"
-#include "app/adapters/kube/kube_pools.hpp"
+#include "app/adapters/kube_pauses.hpp"
+#include "app/adapters/kube_pools.hpp"
 #include "app/serve/served_deployment.hpp"
 #include "wire/base/json_nearest.hpp"
 

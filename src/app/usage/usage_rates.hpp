@@ -9,7 +9,7 @@
 #include "app/config/config_app.hpp"
 #include "runtime/service.hpp"
 #include "usage/usage.hpp"
-#include "wire/replicas/pod_table.hpp"
+#include "wire/kube/pod_table.hpp"
 
 namespace dynaplan::app {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "app/adapters/kube/live_kubernetes.hpp"
+#include "app/adapters/live_kubernetes.hpp"
 #include "app/usage/usage_meter.hpp"
 #include "app/watch/engine_metrics.hpp"
 #include "app/watch/run_watch.hpp"

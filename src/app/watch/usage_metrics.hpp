@@ -5,7 +5,7 @@
 
 #include "app/usage/usage_meter.hpp"
 #include "observe/exposition.hpp"
-#include "wire/replicas/pause.hpp"
+#include "wire/kube/pause.hpp"
 
 namespace dynaplan::app {
 

@@ -9,7 +9,7 @@
 
 #include "port/scrape_targets.hpp"
 #include "wire/kube/endpoint_slice.hpp"
-#include "wire/replicas/pod_list.hpp"
+#include "wire/kube/pod_list.hpp"
 
 namespace dynaplan::discovery {
 

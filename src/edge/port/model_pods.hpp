@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/role.hpp"
-#include "wire/replicas/pod_list.hpp"
+#include "wire/kube/pod_list.hpp"
 
 namespace dynaplan::port {
 

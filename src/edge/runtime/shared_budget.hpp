@@ -31,7 +31,7 @@
 #include "runtime/service.hpp"
 #include "runtime/split_leadership.hpp"
 #include "runtime/step_times.hpp"
-#include "wire/replicas/pod_table.hpp"
+#include "wire/kube/pod_table.hpp"
 
 namespace dynaplan::runtime {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "core/duration.hpp"
 #include "core/fields/config_field_row.hpp"
-#include "core/fields/duration.hpp"
 #include "schedule/calendar.hpp"
 #include "schedule/cron.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/fields/duration.hpp"
+#include "core/duration.hpp"
 #include "core/text.hpp"
 
 namespace dynaplan::usage {

@@ -11,7 +11,7 @@
 #include "core/event.hpp"
 #include "sim/random.hpp"
 #include "wire/kube/graph_pools.hpp"
-#include "wire/replicas/pod_list.hpp"
+#include "wire/kube/pod_list.hpp"
 
 namespace dynaplan::operations {
 

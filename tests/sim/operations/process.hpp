@@ -10,15 +10,15 @@
 #include <string>
 #include <vector>
 
-#include "app/adapters/kube/own_pods.hpp"
+#include "app/adapters/own_pods.hpp"
 #include "cluster.hpp"
 #include "connector/gated_store.hpp"
 #include "decision/memory_store.hpp"
 #include "runtime/api/pauses.hpp"
 #include "runtime/fleet_driver.hpp"
 #include "runtime/shared_budget.hpp"
-#include "wire/replicas/pause_orders.hpp"
-#include "wire/replicas/pool_inventory.hpp"
+#include "wire/kube/pause_orders.hpp"
+#include "wire/kube/pool_inventory.hpp"
 
 namespace dynaplan::operations {
 

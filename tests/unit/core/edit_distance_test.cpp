@@ -1,4 +1,4 @@
-#include "core/fields/edit_distance.hpp"
+#include "core/edit_distance.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "traffic/frontend/frontend_meter.hpp"
+#include "traffic/frontend_meter.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-#include "traffic/frontend/gateway_figures.hpp"
+#include "traffic/gateway_figures.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::traffic;

@@ -14,7 +14,7 @@
 #include "core/fields/pool_fields.hpp"
 #include "core/text.hpp"
 #include "trial/foresight.hpp"
-#include "wire/stock/stock_file.hpp"
+#include "wire/trace/stock_file.hpp"
 
 namespace dynaplan::app {
 

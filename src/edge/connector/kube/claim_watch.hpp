@@ -8,7 +8,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "net/kube/kube_watch.hpp"
-#include "wire/replicas/resource_claim.hpp"
+#include "wire/kube/resource_claim.hpp"
 
 namespace dynaplan::connector {
 

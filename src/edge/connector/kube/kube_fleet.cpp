@@ -6,7 +6,7 @@
 #include "connector/kube/clocks.hpp"
 #include "core/assert.hpp"
 #include "net/http/http_status.hpp"
-#include "wire/replicas/deletion_cost.hpp"
+#include "wire/kube/deletion_cost.hpp"
 
 namespace dynaplan::connector {
 

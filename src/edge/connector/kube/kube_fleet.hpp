@@ -42,8 +42,8 @@
 #include "wire/kube/graph_facts.hpp"
 #include "wire/kube/graph_scaling.hpp"
 #include "wire/kube/graph_state.hpp"
-#include "wire/replicas/pause.hpp"
-#include "wire/replicas/pool_inventory.hpp"
+#include "wire/kube/pause.hpp"
+#include "wire/kube/pool_inventory.hpp"
 
 namespace dynaplan::connector {
 

@@ -19,7 +19,7 @@
 
 #include "connector/kube/object_reference.hpp"
 #include "net/kube/kube_watch.hpp"
-#include "wire/replicas/managed_workload.hpp"
+#include "wire/kube/managed_workload.hpp"
 
 namespace dynaplan::connector {
 

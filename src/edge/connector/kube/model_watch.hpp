@@ -18,8 +18,8 @@
 #include <boost/asio/io_context.hpp>
 
 #include "net/kube/kube_watch.hpp"
+#include "wire/kube/pod_list.hpp"
 #include "wire/kube/workload.hpp"
-#include "wire/replicas/pod_list.hpp"
 
 namespace dynaplan::connector {
 

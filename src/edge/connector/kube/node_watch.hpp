@@ -9,7 +9,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "net/kube/kube_watch.hpp"
-#include "wire/replicas/disruptions.hpp"
+#include "wire/kube/disruptions.hpp"
 
 namespace dynaplan::connector {
 

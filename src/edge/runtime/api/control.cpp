@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/fields/duration.hpp"
+#include "core/duration.hpp"
 #include "core/fields/pool_fields.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/step/json_event.hpp"

@@ -11,7 +11,7 @@
 
 #include "runtime/api/schedules.hpp"
 #include "runtime/service.hpp"
-#include "wire/replicas/pause.hpp"
+#include "wire/kube/pause.hpp"
 
 namespace dynaplan::runtime {
 

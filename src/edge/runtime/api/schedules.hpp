@@ -19,7 +19,7 @@
 #include "net/http/router.hpp"
 #include "runtime/api/control.hpp"
 #include "schedule/entry.hpp"
-#include "wire/replicas/pause.hpp"
+#include "wire/kube/pause.hpp"
 
 namespace dynaplan::runtime {
 

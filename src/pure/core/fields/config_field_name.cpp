@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <map>
 
+#include "core/edit_distance.hpp"
 #include "core/fields/config_field.hpp"
 #include "core/fields/config_field_row.hpp"
-#include "core/fields/edit_distance.hpp"
 #include "core/text.hpp"
 
 namespace dynaplan {

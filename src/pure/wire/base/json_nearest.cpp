@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "core/fields/edit_distance.hpp"
+#include "core/edit_distance.hpp"
 
 namespace dynaplan::wire {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/fields/edit_distance.hpp"
+#include "core/edit_distance.hpp"
 #include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
 #include "wire/base/json_nearest.hpp"

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "core/fields/duration.hpp"
+#include "core/duration.hpp"
 #include "wire/base/json_at_path.hpp"
 #include "wire/base/json_nearest.hpp"
 

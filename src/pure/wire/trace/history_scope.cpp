@@ -5,7 +5,7 @@
 #include <cmath>
 #include <optional>
 
-#include "core/fields/duration.hpp"
+#include "core/duration.hpp"
 #include "wire/base/cell_text.hpp"
 #include "wire/base/json_nearest.hpp"
 

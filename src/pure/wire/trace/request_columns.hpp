@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "wire/prompt/prompt_blocks.hpp"
+#include "wire/trace/prompt_blocks.hpp"
 #include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 

@@ -8,7 +8,7 @@
 #include "wire/base/cell_text.hpp"
 #include "wire/base/dom_fields.hpp"
 #include "wire/base/dom_parser.hpp"
-#include "wire/known/known_files.hpp"
+#include "wire/trace/known_files.hpp"
 
 namespace dynaplan::wire {
 

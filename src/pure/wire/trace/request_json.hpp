@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "wire/known/known_files.hpp"
+#include "wire/trace/known_files.hpp"
 #include "wire/trace/request_columns.hpp"
 
 namespace dynaplan::wire {

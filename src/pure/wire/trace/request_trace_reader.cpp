@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "wire/base/cell_text.hpp"
-#include "wire/known/known_files.hpp"
 #include "wire/trace/json_splitter.hpp"
+#include "wire/trace/known_files.hpp"
 #include "wire/trace/request_json.hpp"
 #include "wire/trace/request_table.hpp"
 #include "wire/trace/request_values.hpp"

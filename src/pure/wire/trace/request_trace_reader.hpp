@@ -10,7 +10,7 @@
 #include <memory>
 #include <string_view>
 
-#include "wire/prompt/prompt_blocks.hpp"
+#include "wire/trace/prompt_blocks.hpp"
 #include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 #include "wire/trace/trace_damage.hpp"

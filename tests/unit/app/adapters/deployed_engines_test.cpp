@@ -5,12 +5,12 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "app/adapters/kube/kube_service.hpp"
-#include "app/config/labels/annotations.hpp"
+#include "app/adapters/kube_service.hpp"
+#include "app/config/annotations.hpp"
 #include "discovery/pod_targets.hpp"
 #include "wire/kube/graph_cost.hpp"
+#include "wire/kube/pod_table.hpp"
 #include "wire/kube/workload.hpp"
-#include "wire/replicas/pod_table.hpp"
 
 namespace dynaplan::app {
 namespace {

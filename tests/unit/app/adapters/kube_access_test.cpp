@@ -1,5 +1,5 @@
 // Credentials for the Kubernetes API, from a kubeconfig or from a pod.
-#include "app/adapters/kube/kube_access.hpp"
+#include "app/adapters/kube_access.hpp"
 
 #include <fstream>
 #include <string>

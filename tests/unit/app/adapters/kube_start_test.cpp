@@ -1,5 +1,5 @@
 // What a planner takes from its graph before it begins (connectors specification 2.3 to 2.6, 2.9; case A20).
-#include "app/adapters/kube/kube_start.hpp"
+#include "app/adapters/kube_start.hpp"
 
 #include <string>
 

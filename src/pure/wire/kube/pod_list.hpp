@@ -1,0 +1,64 @@
+// Reads a pod for what it shows of its replica.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/units.hpp"
+#include "wire/kube/accelerators.hpp"
+#include "wire/kube/pod_engine.hpp"
+
+namespace dynaplan::wire {
+
+inline constexpr const char* deletion_cost_key = "controller.kubernetes.io/pod-deletion-cost";
+// A copy of the cost that we set. It tells our costs from those of others, also after a restart.
+inline constexpr const char* own_deletion_cost_key = "dynaplan/pod-deletion-cost";
+
+struct Obstacle {
+    std::string reason;  // as Kubernetes names it, such as Unschedulable or ImagePullBackOff
+    std::string message;
+
+    [[nodiscard]] std::string text() const { return message.empty() ? reason : reason + ": " + message; }
+    bool operator==(const Obstacle&) const = default;
+};
+
+struct Pod {
+    std::string uid;
+    std::string name;
+    std::string node;
+    std::vector<std::string> owners;    // its controller and the workloads behind that, as Deployment/chat
+    std::string group;                  // the same for all pods of a replica; empty if no label tells
+    std::optional<std::int64_t> index;  // of its replica
+    std::int64_t group_size = 0;        // 0 if no annotation tells
+    bool leads_group = true;
+    bool ready = false;
+    bool terminating = false;
+    std::optional<Obstacle> obstacle;    // why it does not start
+    std::optional<Obstacle> failure;     // of a container, from its first crash on
+    std::optional<Obstacle> disruption;  // its condition DisruptionTarget
+
+    Gpus gpus{};                      // that it requests
+    std::vector<std::string> claims;  // the names of its ResourceClaims, as far as they have been created
+    bool gpus_shared = false;         // a table has counted one of them for another pod
+    std::string gpu_type;             // that it selects or claims (wire/kube/gpu_type.hpp)
+
+    std::string address;
+    std::map<std::string, std::int64_t> ports;  // TCP only, by name, or by number if they have none
+    std::string annotated_port;                 // by prometheus.io/port
+    std::string annotated_path;                 // by prometheus.io/path, if that is a valid path
+    PodEngine engine;
+
+    std::optional<std::string> deletion_cost;
+    std::optional<std::string> own_deletion_cost;
+
+    bool operator==(const Pod&) const = default;
+};
+
+// Empty if the text is no object, or the pod has ended.
+std::optional<Pod> parse_pod(std::string_view text, const AcceleratorNames& = {});
+
+}  // namespace dynaplan::wire
