@@ -21,6 +21,7 @@ from functools import cached_property
 PURE = {
     "core": set(),
     "wire": {"core"},
+    "cluster": {"wire", "core"},
     "model": {"core"},
     "forecast": {"core"},
     "profile": {"core"},
@@ -40,12 +41,12 @@ _ADAPTER = {"port", "net", "core", "wire"}
 EDGE = {
     "port": {"core", "wire", "decision"},
     "net": {"port", "core", "wire"},
-    "runtime": _ADAPTER | {"plan", "budget", "decision", "global", "schedule"},
+    "runtime": _ADAPTER | {"plan", "budget", "decision", "global", "schedule", "cluster"},
     "schedule": {"core"},
     "bus": _ADAPTER,
     "discovery": _ADAPTER,
     "traffic": _ADAPTER,
-    "connector": _ADAPTER | {"global"},
+    "connector": _ADAPTER | {"global", "cluster"},
     "observe": _ADAPTER,
 }
 MAY_USE = {name: uses | {name} for name, uses in {**PURE, **EDGE}.items()}

@@ -4,6 +4,7 @@ pure = include_directories('.')
 numeric_options = get_option('b_sanitize').contains('address') ? ['optimization=1'] : []
 subdir('core')
 subdir('wire')
+subdir('cluster')
 subdir('model')
 subdir('forecast')
 subdir('profile')

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "check_vectors/kinds.hpp"
-#include "wire/kube/graph_cost.hpp"
-#include "wire/kube/graph_facts.hpp"
+#include "cluster/graph_cost.hpp"
+#include "cluster/graph_facts.hpp"
+#include "cluster/graph_scaling.hpp"
+#include "cluster/graph_state.hpp"
 #include "wire/kube/graph_pools.hpp"
-#include "wire/kube/graph_scaling.hpp"
-#include "wire/kube/graph_state.hpp"
 #include "wire/kube/kube_api.hpp"
 #include "wire/plane/endpoint_name.hpp"
 
@@ -28,16 +28,16 @@ constexpr std::string_view validation = "deployment_validation";
 
 json error(json members) { return {{"error", std::move(members)}}; }
 
-json json_of_problem(const wire::GraphProblem& problem) {
+json json_of_problem(const cluster::GraphProblem& problem) {
     json out{{"kind", to_string(problem.fault)}};
     if (problem.role) out["sub_component_type"] = to_string(*problem.role);
     switch (problem.fault) {
-        case wire::GraphFault::role_duplicate: out["service_names"] = problem.names; break;
-        case wire::GraphFault::model_mismatch:
+        case cluster::GraphFault::role_duplicate: out["service_names"] = problem.names; break;
+        case cluster::GraphFault::model_mismatch:
             out["prefill_model_name"] = problem.names.at(0);
             out["decode_model_name"] = problem.names.at(1);
             break;
-        case wire::GraphFault::user_model_mismatch:
+        case cluster::GraphFault::user_model_mismatch:
             out["model_name"] = problem.names.at(0);
             out["user_provided_model_name"] = problem.names.at(1);
             break;
@@ -47,7 +47,7 @@ json json_of_problem(const wire::GraphProblem& problem) {
 }
 
 template <class T, class Shown>
-json shown_or_error(const wire::GraphResult<T>& result, Shown shown) {
+json shown_or_error(const cluster::GraphResult<T>& result, Shown shown) {
     return result ? json(shown(*result)) : error(json_of_problem(result.error()));
 }
 
@@ -98,10 +98,11 @@ public:
         if (name == "gpu_counts_per_replica") return gpus(per_replica);
         if (name == "effective_gpu_counts") return effective_gpus();
         if (name == "validate") return validate();
-        if (name == "ready") return json(wire::is_ready(*graph_));
+        if (name == "ready") return json(cluster::is_ready(*graph_));
         if (name == "replica_status") return replica_status();
         if (name == "worker_counts") return worker_counts();
-        if (name == "unstable_excluding_planner") return in_order_of(required, wire::unstable_pools(*graph_));
+        if (name == "unstable_excluding_planner")
+            return in_order_of(required, cluster::unstable_pools(*graph_));
         if (name == "frontend_metrics_url") return frontend_metrics_url();
         if (name == "worker_runtime_namespace") return worker_namespace();
         if (name == "set_replicas") return set_replicas();
@@ -110,8 +111,8 @@ public:
     }
 
 private:
-    [[nodiscard]] wire::GraphResult<const wire::GraphPool*> found(Role role) const {
-        return wire::pool_of(*graph_, role, wanted_.fallback_name[role]);
+    [[nodiscard]] cluster::GraphResult<const wire::GraphPool*> found(Role role) const {
+        return cluster::pool_of(*graph_, role, wanted_.fallback_name[role]);
     }
     json pool(Role role) const {
         return shown_or_error(found(role), [](const wire::GraphPool* p) {
@@ -124,24 +125,24 @@ private:
         return name->get<std::string>();
     }
     json model() const {
-        return shown_or_error(wire::model_of(*graph_, wanted_, configured_model()),
+        return shown_or_error(cluster::model_of(*graph_, wanted_, configured_model()),
                               [](const std::string& name) { return name; });
     }
     json model_of_role(Role role) const {
-        wire::WantedPools only = wanted_;
+        cluster::WantedPools only = wanted_;
         only.needed = {role == Role::prefill, role == Role::decode};
-        const auto name = wire::model_of(*graph_, only, std::nullopt);
-        if (!name && name.error().fault == wire::GraphFault::model_not_found) return nullptr;
+        const auto name = cluster::model_of(*graph_, only, std::nullopt);
+        if (!name && name.error().fault == cluster::GraphFault::model_not_found) return nullptr;
         return shown_or_error(name, [](const std::string& text) { return text; });
     }
 
-    static constexpr wire::CostRules per_pod{.count_nodes = false};
-    static constexpr wire::CostRules per_replica{.count_nodes = true};
-    [[nodiscard]] std::optional<Gpus> gpus_of(Role role, const wire::CostRules& rules) const {
+    static constexpr cluster::CostRules per_pod{.count_nodes = false};
+    static constexpr cluster::CostRules per_replica{.count_nodes = true};
+    [[nodiscard]] std::optional<Gpus> gpus_of(Role role, const cluster::CostRules& rules) const {
         const auto pool = found(role);
-        return pool ? wire::CostTracker{rules}.update(*graph_, **pool).gpus : std::nullopt;
+        return pool ? cluster::CostTracker{rules}.update(*graph_, **pool).gpus : std::nullopt;
     }
-    json gpus(const wire::CostRules& rules) const {
+    json gpus(const cluster::CostRules& rules) const {
         json counts = json::object();
         int problems = 0;
         for (const Role role : all_roles) {
@@ -170,25 +171,25 @@ private:
     }
 
     json validate() const {
-        const auto problems = wire::problems_of(*graph_, wanted_, configured_model());
+        const auto problems = cluster::problems_of(*graph_, wanted_, configured_model());
         if (problems.empty()) return {{"ok", true}};
         json kinds = json::array();
-        for (const wire::GraphProblem& problem : problems) kinds.push_back(to_string(problem.fault));
+        for (const cluster::GraphProblem& problem : problems) kinds.push_back(to_string(problem.fault));
         return error({{"kind", validation}, {"errors", kinds}, {"count", problems.size()}});
     }
     json replica_status() const {
         json pools = json::object();
         for (const wire::GraphPool& p : graph_->pools)
-            pools[p.name] = {{"serving", p.serving}, {"stable", wire::is_stable(p)}};
+            pools[p.name] = {{"serving", p.serving}, {"stable", cluster::is_stable(p)}};
         return pools;
     }
     json worker_counts() const {
-        json counts{{"stable", !wire::is_rolling(*graph_)}};
+        json counts{{"stable", !cluster::is_rolling(*graph_)}};
         for (const Role role : all_roles) {
-            const auto read = wire::counts_of(*graph_, role, wanted_.fallback_name[role]);
+            const auto read = cluster::counts_of(*graph_, role, wanted_.fallback_name[role]);
             counts[std::string{to_string(role)}] = wanted_.needed[role] ? read.ready.count() : 0;
             const wire::GraphPool* pool = wire::find_pool(*graph_, role, wanted_.fallback_name[role]);
-            if (wanted_.needed[role] && (pool == nullptr || !wire::is_stable(*pool)))
+            if (wanted_.needed[role] && (pool == nullptr || !cluster::is_stable(*pool)))
                 counts["stable"] = false;
         }
         return counts;
@@ -221,14 +222,15 @@ private:
         return out;
     }
     json set_replicas() const {
-        std::vector<wire::GraphTarget> targets;
+        std::vector<cluster::GraphTarget> targets;
         for (const json& target : input_.at("targets")) {
             const Role role = *role_from(target.at("sub_component_type").get<std::string>());
             const json& name = target.value("component_name", json(nullptr));
             targets.push_back({role, Replicas{target.at("desired_replicas").get<std::int64_t>()},
                                name.is_string() ? name.get<std::string>() : wanted_.fallback_name[role]});
         }
-        if (!targets.empty() && !wire::is_ready(*graph_)) return scaled("ignored_not_ready", json::array());
+        if (!targets.empty() && !cluster::is_ready(*graph_))
+            return scaled("ignored_not_ready", json::array());
         return carry_out(targets);
     }
     json single_step() const {
@@ -243,13 +245,13 @@ private:
         return out;
     }
 
-    [[nodiscard]] json carry_out(const std::vector<wire::GraphTarget>& targets) const {
-        const auto changes = wire::changes_for(*graph_, targets);
+    [[nodiscard]] json carry_out(const std::vector<cluster::GraphTarget>& targets) const {
+        const auto changes = cluster::changes_for(*graph_, targets);
         if (!changes) return scaled("error", json::array(), json_of_problem(changes.error()));
         json calls = json::array();
         unsigned status = 0;
-        wire::GraphScaling scaling{address_, *changes};
-        while (scaling.state() == wire::GraphScaling::State::writing) {
+        cluster::GraphScaling scaling{address_, *changes};
+        while (scaling.state() == cluster::GraphScaling::State::writing) {
             const wire::KubeCall call = scaling.call();
             status = status_of(call);
             calls.push_back({{"verb", call.method},
@@ -259,7 +261,7 @@ private:
                              {"status", status}});
             scaling.answered(status);
         }
-        if (scaling.state() == wire::GraphScaling::State::done) return scaled("ok", calls);
+        if (scaling.state() == cluster::GraphScaling::State::done) return scaled("ok", calls);
         return scaled("error", calls, {{"kind", "api_error"}, {"status", status}});
     }
     // As the format says: an adapter that is not listed is not there.
@@ -279,7 +281,7 @@ private:
     json input_;
     wire::GraphAddress address_;
     std::optional<wire::WorkerGraph> graph_;
-    wire::WantedPools wanted_;
+    cluster::WantedPools wanted_;
     json configured_;
 };
 

@@ -1,7 +1,7 @@
+#include "cluster/pause_orders.hpp"
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
 #include "wire/kube/pause_annotations.hpp"
-#include "wire/kube/pause_orders.hpp"
 
 namespace dynaplan::fuzz {
 
@@ -15,9 +15,9 @@ std::string try_pause_stamp(std::string_view text) {
     graph.name = "chat";
     wire::PauseMarks& marks = graph.pools.emplace_back().pause = wire::read_pause_marks(text);
     if (stamp) marks.stamp = text;
-    wire::PauseOrders orders{{graph.name}};
+    cluster::PauseOrders orders{{graph.name}};
     orders.recall(text);
-    for (const wire::PauseNotice& notice : orders.observe(graph, TimePoint{})) {
+    for (const cluster::PauseNotice& notice : orders.observe(graph, TimePoint{})) {
         if (std::string problem = one_line_problem(notice.text); !problem.empty()) return problem;
     }
     const auto pause = orders.in_force(TimePoint{});

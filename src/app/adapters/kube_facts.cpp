@@ -73,26 +73,27 @@ std::optional<std::string> runtime_component(const wire::GraphPool& pool) {
 
 void read_pool(const AppConfig& c, const wire::WorkerGraph& graph, Role role, DeploymentFacts& facts,
                DeploymentRead& read) {
-    const wire::WantedPools wanted = wanted_pools(c, facts.era);
-    const auto found = wire::pool_of(graph, role, wanted.fallback_name[role]);
+    const cluster::WantedPools wanted = wanted_pools(c, facts.era);
+    const auto found = cluster::pool_of(graph, role, wanted.fallback_name[role]);
     if (!found && scales_workloads(c)) return;
-    if (!found) return add_once(read.problems, wire::text_of(found.error()));
+    if (!found) return add_once(read.problems, cluster::text_of(found.error()));
     const wire::GraphPool& pool = **found;
     if (role == Role::decode && wanted.needed.prefill &&
         &pool == wire::find_pool(graph, Role::prefill, wanted.fallback_name.prefill)) {
         return add_once(read.problems, "the pool '" + pool.name +
                                            "' cannot serve both roles: add a decode pool, or set mode: agg");
     }
-    const wire::CostRules rules = cost_rules(c, role);
-    const wire::PoolCost cost = wire::CostTracker{rules}.update(graph, pool);
+    const cluster::CostRules rules = cost_rules(c, role);
+    const cluster::PoolCost cost = cluster::CostTracker{rules}.update(graph, pool);
     facts.costs[role] = cost;
     if (!cost.gpus && pool.claims_devices) {
         read.notes.push_back(pool.name + ": its GPUs are read from the claims of its pods");
     } else if (!cost.gpus) {
-        const auto fault = pool.gpus ? wire::GraphFault::gpus_invalid : wire::GraphFault::gpus_not_given;
+        const auto fault =
+            pool.gpus ? cluster::GraphFault::gpus_invalid : cluster::GraphFault::gpus_not_given;
         const std::string why = scales_workloads(c) && !pool.gpus
                                     ? missing_gpus(pool, std::string{to_string(role)} + "_engine_num_gpu")
-                                    : wire::text_of({fault, role, {pool.name}, pool.gpus.value_or("")});
+                                    : cluster::text_of({fault, role, {pool.name}, pool.gpus.value_or("")});
         if (!rules.configured) return add_once(read.problems, why);
         read.remarks.push_back(why + "; using " + std::to_string(rules.configured->count()) +
                                " from the configuration");
@@ -120,8 +121,8 @@ void read_named_pool(const AppConfig& c, const wire::WorkerGraph& graph, std::si
     if (!type.empty() && type != "worker" && type != role)
         return read.problems.push_back(setting("component") + ": " + pool->name + " has the type " + type +
                                        ", not " + role + "; change the pool's component or role");
-    const wire::CostRules rules = cost_rules(c, config);
-    const wire::PoolCost cost = wire::CostTracker{rules}.update(graph, *pool);
+    const cluster::CostRules rules = cost_rules(c, config);
+    const cluster::PoolCost cost = cluster::CostTracker{rules}.update(graph, *pool);
     if (!cost.gpus && !rules.configured && !pool->claims_devices) {
         read.problems.push_back(
             scales_workloads(c) && !pool->gpus
@@ -253,12 +254,12 @@ DeploymentRead workload_facts(const AppConfig& c, const wire::WorkerGraph& workl
     return read;
 }
 
-wire::CostRules cost_rules(const AppConfig& c, Role role) {
+cluster::CostRules cost_rules(const AppConfig& c, Role role) {
     return {c.kubernetes.count_nodes.value_or(c.planner.preset == Preset::dynaplan), c.planner.gpus(role)};
 }
 
-wire::CostRules cost_rules(const AppConfig& c, const PoolConfig& pool) {
-    wire::CostRules rules = cost_rules(c, pool.role);
+cluster::CostRules cost_rules(const AppConfig& c, const PoolConfig& pool) {
+    cluster::CostRules rules = cost_rules(c, pool.role);
     if (pool.gpus) rules.configured = Gpus{*pool.gpus};
     return rules;
 }
@@ -267,7 +268,7 @@ DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& gra
                         const std::vector<std::string>& objects) {
     const AppConfig& c = loaded.config;
     const wire::Era era = graph.components ? wire::Era::august : wire::Era::april;
-    const wire::WantedPools wanted = wanted_pools(c, era);
+    const cluster::WantedPools wanted = wanted_pools(c, era);
     DeploymentRead read;
     DeploymentFacts facts;
     facts.era = era;
@@ -284,9 +285,10 @@ DeploymentRead facts_of(const LoadedConfig& loaded, const wire::WorkerGraph& gra
     read_namespaces(c, graph, facts);
     if (read.problems.empty()) read_workers(c, graph, objects, facts, read);
     if (c.planner.preset == Preset::dynamo) {
-        for (const wire::GraphProblem& problem : wire::problems_of(graph, wanted, c.deployment.model_name)) {
-            if (problem.fault != wire::GraphFault::model_not_found || !facts.model)
-                add_once(read.problems, wire::text_of(problem));
+        for (const cluster::GraphProblem& problem :
+             cluster::problems_of(graph, wanted, c.deployment.model_name)) {
+            if (problem.fault != cluster::GraphFault::model_not_found || !facts.model)
+                add_once(read.problems, cluster::text_of(problem));
         }
     }
     if (!read.problems.empty()) {

@@ -23,7 +23,7 @@ TimePoint steady_time() { return TimePoint{} + Seconds{std::chrono::steady_clock
 
 std::string without_kind(const std::string& name) { return name.substr(name.find('/') + 1); }
 
-std::string patch_body(const wire::PausePatch& patch, const wire::PauseMarks& marks, bool if_unchanged) {
+std::string patch_body(const cluster::PausePatch& patch, const wire::PauseMarks& marks, bool if_unchanged) {
     std::string body;
     wire::JsonWriter w{body};
     w.begin_object();
@@ -40,7 +40,7 @@ std::string patch_body(const wire::PausePatch& patch, const wire::PauseMarks& ma
 }  // namespace
 
 struct KubePauses::Write {
-    std::vector<wire::PausePatch> patches{};
+    std::vector<cluster::PausePatch> patches{};
     std::function<void(Result<void>)> done{};
     std::size_t next = 0;
     std::size_t sent = 0;
@@ -58,7 +58,7 @@ void KubePauses::start(Planner planner, const std::vector<std::string>& workload
     std::vector<std::string> names(workloads.size());
     std::ranges::transform(workloads, names.begin(), without_kind);
     if (names.empty()) names.push_back(graph.name);
-    kept_ = wire::PauseOrders{std::move(names)};
+    kept_ = cluster::PauseOrders{std::move(names)};
     planner_ = std::move(planner);
     graph_ = std::move(graph);
     conclude();
@@ -66,7 +66,7 @@ void KubePauses::start(Planner planner, const std::vector<std::string>& workload
 
 std::optional<wire::Pause> KubePauses::in_force() const { return concluded_.in_force(unix_time()); }
 
-std::vector<wire::PauseNotice> KubePauses::conclude() {
+std::vector<cluster::PauseNotice> KubePauses::conclude() {
     if (std::string stored = planner_ ? planner_->stored_record() : record_; stored != record_) {
         record_ = std::move(stored);
         kept_.recall(record_);
@@ -88,20 +88,20 @@ void KubePauses::observe(const wire::WorkerGraph& graph) {
     if (!planner_) return;
     const Planner& planner = *planner_;
     graph_ = graph;
-    const std::vector<wire::PauseNotice> notices = conclude();
+    const std::vector<cluster::PauseNotice> notices = conclude();
     read_as_leader_ = planner.leads();
     if (read_as_leader_) kept_ = concluded_;
     publish();
     if (!read_as_leader_) return;
-    for (const wire::PauseNotice& notice : notices) {
+    for (const cluster::PauseNotice& notice : notices) {
         if (std::exchange(told_, notice) != notice) planner.on_notice(notice);
     }
-    const std::vector<wire::PausePatch> patches =
-        planner.advisory() ? std::vector<wire::PausePatch>{} : kept_.repairs(unix_time());
+    const std::vector<cluster::PausePatch> patches =
+        planner.advisory() ? std::vector<cluster::PausePatch>{} : kept_.repairs(unix_time());
     for (auto& [object, repairs] : repairs_) {
-        if (std::ranges::count(patches, object, &wire::PausePatch::object) == 0) repairs.trouble.clear();
+        if (std::ranges::count(patches, object, &cluster::PausePatch::object) == 0) repairs.trouble.clear();
     }
-    for (const wire::PausePatch& patch : patches) repair(patch);
+    for (const cluster::PausePatch& patch : patches) repair(patch);
 }
 
 void KubePauses::refresh() {
@@ -122,9 +122,9 @@ std::vector<std::string> KubePauses::warnings() const {
 }
 
 // Empty if the object is missing.
-std::optional<wire::KubeCall> KubePauses::call_of(const wire::PausePatch& patch, bool if_unchanged) const {
+std::optional<wire::KubeCall> KubePauses::call_of(const cluster::PausePatch& patch, bool if_unchanged) const {
     const auto pool = std::ranges::find_if(graph_.pools, [&](const wire::GraphPool& one) {
-        return wire::pause_object(graph_, one) == patch.object;
+        return cluster::pause_object(graph_, one) == patch.object;
     });
     if (pool == graph_.pools.end()) return std::nullopt;
     wire::KubeCall call = wire::read_graph(fleet_.address());
@@ -141,7 +141,7 @@ std::optional<wire::KubeCall> KubePauses::call_of(const wire::PausePatch& patch,
     return call;
 }
 
-void KubePauses::repair(const wire::PausePatch& patch) {
+void KubePauses::repair(const cluster::PausePatch& patch) {
     Repairs& repairs = repairs_[patch.object];
     const TimePoint now = steady_time();
     std::optional<wire::KubeCall> call = call_of(patch, true);
@@ -173,7 +173,7 @@ void KubePauses::repaired(const std::string& object, const net::KubeResult<std::
 void KubePauses::write(const std::optional<wire::Pause>& pause, std::function<void(Result<void>)> done) {
     fleet_.read([this, pause, done = std::move(done)](const net::KubeResult<wire::WorkerGraph>& graph) {
         if (!graph) return done(Write{}.failed(graph.error().message));
-        std::vector<wire::PausePatch> patches = concluded_.command(pause, unix_time());
+        std::vector<cluster::PausePatch> patches = concluded_.command(pause, unix_time());
         if (pause && patches.empty()) return done(Write{}.failed("the workload is missing"));
         patch_next(std::make_shared<Write>(Write{std::move(patches), done}));
     });
@@ -182,7 +182,7 @@ void KubePauses::write(const std::optional<wire::Pause>& pause, std::function<vo
 // One failure does not stop the others, since the annotation of any workload pauses the model.
 void KubePauses::patch_next(const std::shared_ptr<Write>& write) {
     while (write->next < write->patches.size()) {
-        const wire::PausePatch& patch = write->patches[write->next++];
+        const cluster::PausePatch& patch = write->patches[write->next++];
         const bool needs_no_write = planner_ && planner_->leads() && concluded_.only_remembers(patch.object);
         if (needs_no_write) kept_.accept(patch);
         std::optional<wire::KubeCall> call = call_of(patch, false);

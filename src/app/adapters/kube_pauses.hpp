@@ -1,4 +1,4 @@
-// Connects wire::PauseOrders to a deployment's workloads and to its decision store.
+// Connects cluster::PauseOrders to a deployment's workloads and to its decision store.
 //
 // Only the leader keeps what it concludes, and writes it back. Any other planner concludes anew from the
 // leader's record each time, so nothing that it saw before the store was read can become an order.
@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
+#include "cluster/pause_orders.hpp"
 #include "connector/kube/kube_fleet.hpp"
 #include "core/result.hpp"
 #include "net/kube/kube_client.hpp"
-#include "wire/kube/pause_orders.hpp"
 
 namespace dynaplan::app {
 
@@ -28,7 +28,7 @@ public:
         std::function<std::string()> stored_record;
         std::function<void(const std::string&)> store_record;
         std::function<void(const std::optional<wire::Pause>&)> on_pause;  // the pause in force; it may repeat
-        std::function<void(const wire::PauseNotice&)> on_notice;
+        std::function<void(const cluster::PauseNotice&)> on_notice;
         std::function<void(const std::string&)> on_trouble;  // one line for the log
     };
 
@@ -61,10 +61,10 @@ private:
         std::string trouble{};
     };
 
-    std::vector<wire::PauseNotice> conclude();
+    std::vector<cluster::PauseNotice> conclude();
     void publish();
-    [[nodiscard]] std::optional<wire::KubeCall> call_of(const wire::PausePatch&, bool if_unchanged) const;
-    void repair(const wire::PausePatch&);
+    [[nodiscard]] std::optional<wire::KubeCall> call_of(const cluster::PausePatch&, bool if_unchanged) const;
+    void repair(const cluster::PausePatch&);
     void repaired(const std::string& object, const net::KubeResult<std::string>&);
     void patch_next(const std::shared_ptr<Write>&);
 
@@ -72,11 +72,11 @@ private:
     connector::KubeFleet& fleet_;
     std::optional<Planner> planner_;  // from start() to stop()
     wire::WorkerGraph graph_;
-    wire::PauseOrders kept_{{}};
-    wire::PauseOrders concluded_{{}};  // `kept_` after it has seen `graph_`
-    std::string record_;               // as last read or written
+    cluster::PauseOrders kept_{{}};
+    cluster::PauseOrders concluded_{{}};  // `kept_` after it has seen `graph_`
+    std::string record_;                  // as last read or written
     bool read_as_leader_ = false;
-    std::optional<wire::PauseNotice> told_;
+    std::optional<cluster::PauseNotice> told_;
     std::map<std::string, Repairs> repairs_;  // by object
 };
 

@@ -119,8 +119,8 @@ bool has_journal(const AppConfig& c) {
 
 }  // namespace
 
-wire::WantedPools wanted_pools(const AppConfig& c, wire::Era era) {
-    wire::WantedPools wanted;
+cluster::WantedPools wanted_pools(const AppConfig& c, wire::Era era) {
+    cluster::WantedPools wanted;
     for (const Role role : all_roles) {
         wanted.needed[role] = has_role(c.planner.mode, role);
         const auto names = wire::backend_names(enum_word(c.deployment.backend), role, era);

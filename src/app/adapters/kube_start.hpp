@@ -10,10 +10,10 @@
 
 #include "app/config/config_deployments.hpp"
 #include "app/config/config_load.hpp"
+#include "cluster/graph_cost.hpp"
+#include "cluster/graph_facts.hpp"
 #include "core/capabilities.hpp"
 #include "net/kube/kube_access.hpp"
-#include "wire/kube/graph_cost.hpp"
-#include "wire/kube/graph_facts.hpp"
 #include "wire/kube/graph_pools.hpp"
 #include "wire/kube/kube_api.hpp"
 #include "wire/plane/era.hpp"
@@ -21,19 +21,19 @@
 namespace dynaplan::app {
 
 // For whom we look in the graph. The era is that of its workers, which have had other names.
-wire::WantedPools wanted_pools(const AppConfig&, wire::Era);
+cluster::WantedPools wanted_pools(const AppConfig&, wire::Era);
 wire::GraphAddress graph_address(const AppConfig&, const net::KubeAccess&);
-wire::CostRules cost_rules(const AppConfig&, Role);
-wire::CostRules cost_rules(const AppConfig&, const PoolConfig&);
+cluster::CostRules cost_rules(const AppConfig&, Role);
+cluster::CostRules cost_rules(const AppConfig&, const PoolConfig&);
 
 // What the graph and its workers say. They come before the configuration where they say something of GPUs,
 // and after it otherwise.
 struct DeploymentFacts {
     wire::Era era = wire::Era::april;
-    PerRole<wire::PoolCost> costs;
+    PerRole<cluster::PoolCost> costs;
     PerRole<Capabilities> capabilities;
     struct Pool {
-        wire::PoolCost cost;
+        cluster::PoolCost cost;
         Capabilities capabilities;
     };
     std::map<std::string, Pool> pools;  // by name; they replace the two members above

@@ -182,7 +182,7 @@ private:
                    !service_->planner().config().measure_only && !service_->planner().paused(role);
         };
         callbacks.on_remark = [this](const std::string& remark) { log_(true, remark); };
-        callbacks.on_scaled = [this](const std::string& pool, const wire::PoolChange& change) {
+        callbacks.on_scaled = [this](const std::string& pool, const cluster::PoolChange& change) {
             record(events_->scaled(change.role, pool, change.from, change.to));
         };
         if (scales_workloads(config)) {

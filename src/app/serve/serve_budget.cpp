@@ -53,7 +53,7 @@ budget::ArbiterConfig with_budgets(budget::ArbiterConfig config, const Deploymen
 }
 
 // A setting overrides what the pods say.
-wire::GpuTypes gpu_types_of(ServedDeployment* deployment, const budget::Scope& scope) {
+cluster::GpuTypes gpu_types_of(ServedDeployment* deployment, const budget::Scope& scope) {
     const AppConfig& config = deployment->config();
     const Role role = scope.role.value_or(Role::decode);
     const std::string pool =

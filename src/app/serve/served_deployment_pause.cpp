@@ -20,7 +20,7 @@ void ServedDeployment::start_pauses() {
     planner.stored_record = [this] { return api_->schedules().order_record(); };
     planner.store_record = [this](const std::string& record) { api_->schedules().set_order_record(record); };
     planner.on_pause = [this](const std::optional<wire::Pause>& pause) { api_->pauses().annotate(pause); };
-    planner.on_notice = [this](const wire::PauseNotice& notice) {
+    planner.on_notice = [this](const cluster::PauseNotice& notice) {
         say(notice.doubt ? spdlog::level::warn : spdlog::level::info, notice.text);
         kubernetes_->announce(notice.doubt ? "PauseInDoubt" : "LastOrderKept", notice.doubt, notice.text);
     };

@@ -17,7 +17,7 @@ struct Part {
     std::optional<double> price{};
     std::optional<double> rps{};
 
-    void count(const std::optional<wire::Holding>& pods) {
+    void count(const std::optional<cluster::Holding>& pods) {
         if (pods) held = pods->replicas;
         held_gpus = pods ? static_cast<double>(pods->gpus.count()) : held * gpus;
     }

@@ -7,14 +7,14 @@
 #include <string>
 
 #include "app/config/config_app.hpp"
+#include "cluster/pod_table.hpp"
 #include "runtime/service.hpp"
 #include "usage/usage.hpp"
-#include "wire/kube/pod_table.hpp"
 
 namespace dynaplan::app {
 
 // What the pods of a pool, or of a role without pools, hold. Empty if they are unknown.
-using Holdings = std::function<std::optional<wire::Holding>(Role, const std::string& pool)>;
+using Holdings = std::function<std::optional<cluster::Holding>(Role, const std::string& pool)>;
 
 // Pods count while they have a node. Where they are unknown, replicas count from their order until they are
 // gone, unless they cannot start. Empty while the size of the fleet is unknown, unless requests are rejected.

@@ -27,11 +27,11 @@
 #include "budget/arbiter.hpp"
 #include "budget/call.hpp"
 #include "budget/scope.hpp"
+#include "cluster/pod_table.hpp"
 #include "port/clock.hpp"
 #include "runtime/service.hpp"
 #include "runtime/split_leadership.hpp"
 #include "runtime/step_times.hpp"
-#include "wire/kube/pod_table.hpp"
 
 namespace dynaplan::runtime {
 
@@ -43,7 +43,8 @@ public:
         std::optional<Gpus> most;                   // its own maximum
         std::function<void(bool)> set_candidate{};  // enters or leaves its leader election; may be empty
         std::string name_space{};
-        std::function<wire::GpuTypes(const budget::Scope&)> gpu_types{};  // of a role or a pool; may be empty
+        std::function<cluster::GpuTypes(const budget::Scope&)>
+            gpu_types{};  // of a role or a pool; may be empty
     };
     struct Parts {
         port::Clock& clock;

@@ -13,8 +13,8 @@ namespace dynaplan::runtime {
 
 namespace {
 
-wire::GpuTypes types_of(const SharedBudget::Member& member, const budget::Scope& workload) {
-    return member.gpu_types ? member.gpu_types(workload) : wire::GpuTypes{};
+cluster::GpuTypes types_of(const SharedBudget::Member& member, const budget::Scope& workload) {
+    return member.gpu_types ? member.gpu_types(workload) : cluster::GpuTypes{};
 }
 
 // The replicas of each workload under a limit that is below the minimum. Pools first keep what they have.
@@ -113,7 +113,7 @@ void SharedBudget::add_types(const Member& member, const budget::Scope& scope, b
     if (quotas.types.empty()) return;
     for (const budget::Scope& workload :
          scope.role ? std::vector{scope} : budget::workload_scopes(member.service->planner().config())) {
-        const wire::GpuTypes types = types_of(member, workload);
+        const cluster::GpuTypes types = types_of(member, workload);
         ask.gpu_type = budget::listed_type(quotas, types.next);
         for (const auto& [written, gpus] : types.held) {
             if (std::string type = budget::listed_type(quotas, written); type != ask.gpu_type)

@@ -13,14 +13,12 @@ wire_request_src = files('base/date_time.cpp', 'trace/json_splitter.cpp', 'trace
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
 wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp',
   'step/batch_text.cpp', 'step/margin_text.cpp', 'step/pool_text.cpp', 'step/summary_text.cpp', 'step/trial_text.cpp',
-  'step/explanation.cpp', 'step/reason_text.cpp', 'step/schedule_text.cpp', 'kube/gpu_type.cpp', 'kube/graph_cost.cpp', 'kube/graph_facts.cpp', 'kube/graph_names.cpp', 'kube/graph_pools.cpp', 'kube/graph_reading.cpp', 'kube/graph_scaling.cpp', 'kube/graph_state.cpp', 'discovery/instance_id.cpp', 'kube/kube_api.cpp',
+  'step/explanation.cpp', 'step/reason_text.cpp', 'step/schedule_text.cpp', 'kube/gpu_type.cpp', 'kube/graph_names.cpp', 'kube/graph_pools.cpp', 'discovery/instance_id.cpp', 'kube/kube_api.cpp',
   'kube/endpoint_slice.cpp', 'kube/pause_annotations.cpp', 'kube/kube_entries.cpp', 'kube/kube_metadata.cpp', 'discovery/model_card.cpp', 'plane/nats_subject.cpp', 'base/percent.cpp',
-  'discovery/worker_list.cpp', 'kube/argument_limits.cpp', 'kube/disruptions.cpp', 'kube/pause.cpp', 'kube/pause_orders.cpp', 'kube/pause_reading.cpp', 'kube/pause_stamp.cpp',
-  'kube/pending_pods.cpp', 'kube/pod_list.cpp', 'kube/scale_history.cpp', 'kube/removal_order.cpp',
+  'discovery/worker_list.cpp', 'kube/argument_limits.cpp', 'kube/pause.cpp', 'kube/pause_stamp.cpp', 'kube/pod_list.cpp',
   'discovery/worker_cards.cpp', 'kube/workload.cpp', 'kube/worker_info.cpp', 'plane/zmq_frames.cpp')
 # The table of a workload's pods, and the inventory that is read from it.
-wire_pods_src = files('kube/accelerators.cpp', 'kube/managed_workload.cpp', 'kube/pod_engine.cpp',
-  'kube/deletion_cost.cpp', 'kube/pod_table.cpp', 'kube/pool_inventory.cpp', 'kube/resource_claim.cpp')
+wire_pods_src = files('kube/accelerators.cpp', 'kube/node_notices.cpp', 'kube/pod_patch.cpp', 'kube/managed_workload.cpp', 'kube/pod_engine.cpp', 'kube/resource_claim.cpp')
 # What planners say to each other.
 wire_planner_src = files('step/config_update.cpp', 'kube/scale_request_json.cpp')
 # Profiles: NPZ files and their JSON form.

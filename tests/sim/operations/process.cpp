@@ -54,7 +54,7 @@ void ModelPlanner::start() {
     (void)service.reconfigure(changes_between(pauses_.configured(), config));
 }
 
-void ModelPlanner::patch(const wire::PausePatch& patch) {
+void ModelPlanner::patch(const cluster::PausePatch& patch) {
     if (!model_.exists) return;
     for (const auto& [key, value] : patch.annotations) {
         model_.annotations.erase(key);
@@ -74,7 +74,7 @@ void ModelPlanner::read_cluster() {
     }
     has_seen_workload_ = has_seen_workload_ || model_.exists;
     orders_.observe(graph_, now);
-    for (const wire::PausePatch& repair : orders_.repairs(now)) patch(repair);
+    for (const cluster::PausePatch& repair : orders_.repairs(now)) patch(repair);
     disk_.pause_orders = orders_.record();
     pauses_.annotate(pause());
     const Seconds startup =
@@ -86,9 +86,9 @@ void ModelPlanner::read_cluster() {
          has_seen_workload_ ? model_.selected_pods(world_.clock.seconds) : std::vector<wire::Pod>{},
          {},
          world_.nodes,
-         now - wire::notice_lifetime(startup),
+         now - cluster::notice_lifetime(startup),
          now});
-    const std::optional<wire::PodTable>& table = inventory_.table();
+    const std::optional<cluster::PodTable>& table = inventory_.table();
     own_.take({{Role::decode, "", table ? std::optional{table->pods()} : std::nullopt}});
     driver.observe(read);
 }
@@ -119,7 +119,7 @@ void ModelPlanner::wake() {
 bool ModelPlanner::command(const std::optional<wire::Pause>& pause) {
     read_cluster();
     if (pause && (!pauses_.check(*pause) || !has_seen_workload_)) return false;
-    for (const wire::PausePatch& one : orders_.command(pause, world_.clock.now())) {
+    for (const cluster::PausePatch& one : orders_.command(pause, world_.clock.now())) {
         patch(one);
         orders_.accept(one);
     }

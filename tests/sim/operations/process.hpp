@@ -12,13 +12,13 @@
 
 #include "app/adapters/own_pods.hpp"
 #include "cluster.hpp"
+#include "cluster/pause_orders.hpp"
+#include "cluster/pool_inventory.hpp"
 #include "connector/gated_store.hpp"
 #include "decision/memory_store.hpp"
 #include "runtime/api/pauses.hpp"
 #include "runtime/fleet_driver.hpp"
 #include "runtime/shared_budget.hpp"
-#include "wire/kube/pause_orders.hpp"
-#include "wire/kube/pool_inventory.hpp"
 
 namespace dynaplan::operations {
 
@@ -71,7 +71,7 @@ public:
     void apply(port::FleetOrder, std::function<void(const port::FleetOutcome&)> done) override;
 
 private:
-    void patch(const wire::PausePatch&);
+    void patch(const cluster::PausePatch&);
 
     World& world_;
     Model& model_;
@@ -87,8 +87,8 @@ private:
     runtime::Control control_{service, {}};
     runtime::Schedules schedules_{service, control_, {}};
     runtime::Pauses pauses_{service, control_, schedules_};
-    wire::PauseOrders orders_;
-    wire::PoolInventory inventory_;
+    cluster::PauseOrders orders_;
+    cluster::PoolInventory inventory_;
     app::OwnPods own_{Seconds{6.0}};
     std::string object_;
     wire::WorkerGraph graph_;

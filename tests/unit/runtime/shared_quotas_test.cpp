@@ -75,7 +75,7 @@ struct QuotaProcess {
             config.names.push_back(std::to_string(members.size()));
             config.minimum.emplace_back(1);
             const auto types = [&model](const budget::Scope& scope) {
-                return wire::GpuTypes{
+                return cluster::GpuTypes{
                     *(model.types.begin() + (std::ranges::find(model.scopes, scope) - model.scopes.begin())),
                     {}};
             };

@@ -9,12 +9,10 @@ wire_request_test_src = files('base/date_time_test.cpp', 'trace/request_trace_re
   'trace/prefix_reuse_test.cpp')
 wire_event_plane_test_src = files('plane/broker_url_test.cpp', 'kube/command_words_test.cpp', 'discovery/discovery_key_test.cpp',
   'discovery/discovery_record_test.cpp', 'plane/endpoint_name_test.cpp', 'plane/envelope_json_test.cpp', 'plane/envelope_test.cpp',
-  'plane/event_plane_proto_test.cpp', 'kube/graph_cost_test.cpp', 'kube/graph_facts_test.cpp', 'kube/graph_names_test.cpp', 'kube/graph_pools_test.cpp', 'kube/graph_reading_test.cpp', 'kube/graph_scaling_test.cpp', 'discovery/instance_id_test.cpp',
+  'plane/event_plane_proto_test.cpp', 'kube/graph_names_test.cpp', 'kube/graph_pools_test.cpp', 'discovery/instance_id_test.cpp',
   'discovery/worker_list_test.cpp', 'kube/argument_limits_test.cpp', 'kube/endpoint_slice_test.cpp',
-  'kube/kube_entries_test.cpp', 'kube/kube_metadata_test.cpp', 'kube/disruptions_test.cpp', 'kube/pause_orders_test.cpp', 'kube/pause_test.cpp',
-  'kube/pending_pods_test.cpp', 'kube/removal_order_test.cpp',
-  'discovery/model_card_test.cpp', 'plane/nats_subject_test.cpp', 'base/percent_test.cpp', 'discovery/worker_cards_test.cpp',
-  'kube/pool_inventory_test.cpp', 'kube/worker_info_test.cpp', 'plane/zmq_frames_test.cpp')
+  'kube/kube_entries_test.cpp', 'kube/kube_metadata_test.cpp', 'kube/pause_test.cpp',
+  'discovery/model_card_test.cpp', 'plane/nats_subject_test.cpp', 'base/percent_test.cpp', 'discovery/worker_cards_test.cpp', 'kube/worker_info_test.cpp', 'plane/zmq_frames_test.cpp')
 wire_metrics_test_src = files('metrics/async_page_test.cpp', 'metrics/engine_kinds_test.cpp', 'metrics/engine_reader_test.cpp', 'metrics/metrics_text_test.cpp', 'metrics/prometheus_answer_test.cpp')
 wire_profile_test_src = files('profile/npz_test.cpp', 'profile/pre_swept_test.cpp', 'profile/profile_columns_test.cpp')
 wire_planner_test_src = files('kube/scale_request_json_test.cpp')

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/deletion_cost.hpp"
 #include "connector/kube/clocks.hpp"
 #include "core/assert.hpp"
 #include "net/http/http_status.hpp"
-#include "wire/kube/deletion_cost.hpp"
 
 namespace dynaplan::connector {
 
@@ -26,8 +26,8 @@ std::string list_of(const std::vector<std::string>& names) {
 
 std::string why_not_ready(const std::string& subject, const wire::WorkerGraph& graph) {
     std::string text = subject + " is not ready";
-    if (wire::is_rolling(graph)) text += ", its rolling update is in phase " + graph.rollout;
-    const std::vector<std::string> unstable = wire::unstable_pools(graph);
+    if (cluster::is_rolling(graph)) text += ", its rolling update is in phase " + graph.rollout;
+    const std::vector<std::string> unstable = cluster::unstable_pools(graph);
     if (!unstable.empty()) text += ", replica counts differ from the spec in " + list_of(unstable);
     return text;
 }
@@ -43,7 +43,7 @@ std::pair<Replicas, Replicas> KubeFleet::minimums_of(const wire::GraphPool& pool
 }
 
 bool KubeFleet::passes(const port::FleetTargets& targets, const wire::WorkerGraph& graph) const {
-    if (!options_.named_pools.empty() || wire::is_ready(graph)) return true;
+    if (!options_.named_pools.empty() || cluster::is_ready(graph)) return true;
     if (!options_.grow_when_not_ready && !options_.shrink_when_not_ready) return false;
     return std::ranges::all_of(targets, [&](const port::FleetTarget& target) {
         const wire::GraphPool* pool =
@@ -61,7 +61,7 @@ KubeFleet::Part* KubeFleet::part_of(const port::FleetTarget& target) {
 }
 
 // A fleet that only carries out the requests of other planners has no parts.
-KubeFleet::Part* KubeFleet::part_of(const wire::PoolChange& change) {
+KubeFleet::Part* KubeFleet::part_of(const cluster::PoolChange& change) {
     const auto found = std::ranges::find(parts_, change.pool, &Part::object);
     return found == parts_.end() ? nullptr : &*found;
 }
@@ -78,8 +78,8 @@ const port::FleetTarget* KubeFleet::costlier_target() {
 }
 
 // A pool that is gone takes its count without a write.
-std::vector<wire::GraphTarget> KubeFleet::targets_in(const wire::WorkerGraph& graph) {
-    std::vector<wire::GraphTarget> targets;
+std::vector<cluster::GraphTarget> KubeFleet::targets_in(const wire::WorkerGraph& graph) {
+    std::vector<cluster::GraphTarget> targets;
     for (const port::FleetTarget& target : work_->order.targets) {
         if (!target.replicas) continue;
         if (const Part* own = part_of(target); own != nullptr && own->gone && target.pool.empty()) continue;
@@ -135,23 +135,23 @@ void KubeFleet::plan_on(const wire::WorkerGraph& graph) {
     // Once a part is carried out, the graph is not ready because of us.
     if (!passes(work_->order.targets, graph) && work_->report.empty())
         return finish(Kind::not_ready, why_not_ready(subject(), graph));
-    auto changes = wire::changes_for(graph, targets_in(graph));
-    if (!changes) return finish(Kind::failed, wire::text_of(changes.error()));
+    auto changes = cluster::changes_for(graph, targets_in(graph));
+    if (!changes) return finish(Kind::failed, cluster::text_of(changes.error()));
     work_->scaling.emplace(source_->address(), std::move(*changes));
-    if (work_->scaling->state() == wire::GraphScaling::State::writing) return send();
+    if (work_->scaling->state() == cluster::GraphScaling::State::writing) return send();
     if (work_->report.empty())
         return finish(Kind::unchanged, subject() + " already has these replica counts");
     finish(Kind::applied, work_->report);
 }
 
 void KubeFleet::send() {
-    const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
+    const cluster::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
     const bool ranks_pods = options_.workloads.pod_deletion_cost && work_->order.may_write();
     patch_pods(ranks_pods ? deletion_costs(next) : std::vector<wire::KubeCall>{});
 }
 
 // Deletion costs are only a preference, so a failure is a warning.
-std::vector<wire::KubeCall> KubeFleet::deletion_costs(const wire::PoolChange& change) {
+std::vector<wire::KubeCall> KubeFleet::deletion_costs(const cluster::PoolChange& change) {
     const auto selected = watch_.pods_of(change.pool);
     const wire::GraphPool* pool = pool_of(*part_of(change));
     if (!selected || pool == nullptr) {
@@ -159,12 +159,12 @@ std::vector<wire::KubeCall> KubeFleet::deletion_costs(const wire::PoolChange& ch
         return {};
     }
     const bool shrinks = change.to < change.from;
-    wire::DeletionCostPlan plan = wire::plan_deletion_costs(
-        options_.graph.name_space, wire::PodTable{*pool, *selected, {}, true}.pods(),
+    cluster::DeletionCostPlan plan = cluster::plan_deletion_costs(
+        options_.graph.name_space, cluster::PodTable{*pool, *selected, {}, true}.pods(),
         shrinks ? *options_.pods.nodes : wire::NodeNotices{},
         shrinks ? work_->order.remove_workers[change.role] : std::vector<std::string>{});
     for (const Part& other : parts_) {
-        const std::optional<wire::PodTable>& table = other.inventory.table();
+        const std::optional<cluster::PodTable>& table = other.inventory.table();
         if (other.object == change.pool || !table) continue;
         for (const wire::Pod& pod : table->pods()) std::erase(plan.skipped, pod.name);
     }
@@ -191,7 +191,7 @@ void KubeFleet::patch_pods(std::vector<wire::KubeCall> patches) {
 
 void KubeFleet::write() {
     if (!work_->order.may_write()) return fail("this planner is no longer the leader");
-    const wire::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
+    const cluster::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
     if (const auto* costlier = costlier_target(); costlier != nullptr && next.to > next.from) {
         const std::string kind =
             costlier->pool.empty() ? std::string{to_string(costlier->role)} : "'" + costlier->pool + "'";
@@ -208,10 +208,10 @@ void KubeFleet::write() {
 }
 
 void KubeFleet::answered(unsigned status, const std::string& message) {
-    using State = wire::GraphScaling::State;
-    wire::GraphScaling& scaling = *work_->scaling;
+    using State = cluster::GraphScaling::State;
+    cluster::GraphScaling& scaling = *work_->scaling;
     const std::size_t before = scaling.applied();
-    const wire::PoolChange change = scaling.changes()[before];
+    const cluster::PoolChange change = scaling.changes()[before];
     const bool refused = wire::is_admission_failure(message);
     if (Part* part = part_of(change); part != nullptr && refused)
         part->inventory.history().refused(change.to, message, uptime());
@@ -243,7 +243,7 @@ void KubeFleet::report(const std::string& text) {
     work_->report += (work_->report.empty() ? "" : ", ") + text;
 }
 
-void KubeFleet::note(const wire::PoolChange& change) {
+void KubeFleet::note(const cluster::PoolChange& change) {
     requested_[change.pool] = {change.to, Clock::now()};
     for (wire::GraphPool& pool : last_->pools) {
         if (pool.name == change.pool) pool.replicas = change.to.count();

@@ -30,6 +30,11 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include "cluster/graph_cost.hpp"
+#include "cluster/graph_facts.hpp"
+#include "cluster/graph_scaling.hpp"
+#include "cluster/graph_state.hpp"
+#include "cluster/pool_inventory.hpp"
 #include "connector/kube/autoscaler_check.hpp"
 #include "connector/kube/claim_watch.hpp"
 #include "connector/kube/kube_graph.hpp"
@@ -38,12 +43,7 @@
 #include "net/kube/kube_client.hpp"
 #include "port/fleet.hpp"
 #include "port/model_pods.hpp"
-#include "wire/kube/graph_cost.hpp"
-#include "wire/kube/graph_facts.hpp"
-#include "wire/kube/graph_scaling.hpp"
-#include "wire/kube/graph_state.hpp"
 #include "wire/kube/pause.hpp"
-#include "wire/kube/pool_inventory.hpp"
 
 namespace dynaplan::connector {
 
@@ -52,7 +52,7 @@ struct NamedPool {
     Role role{};
     std::string name{};
     std::string key{};  // for wire::find_by_key()
-    wire::CostRules costs{};
+    cluster::CostRules costs{};
     std::optional<Gpus> stated_gpus{};
 };
 
@@ -68,8 +68,8 @@ struct PodOptions {
 
 struct KubeFleetOptions {
     wire::GraphAddress graph;  // no version: the newest that the server has
-    wire::WantedPools pools;
-    PerRole<wire::CostRules> costs;
+    cluster::WantedPools pools;
+    PerRole<cluster::CostRules> costs;
     // Which changes pass while the graph is not ready.
     bool grow_when_not_ready = false;
     bool shrink_when_not_ready = false;
@@ -90,7 +90,7 @@ public:
             on_graph;                                       // after each reading, once the inventory is told
         std::function<void(const std::string&)> on_remark;  // one line for the log
         // After each write that changed a count. `pool` is empty without named pools.
-        std::function<void(const std::string& pool, const wire::PoolChange&)> on_scaled{};
+        std::function<void(const std::string& pool, const cluster::PoolChange&)> on_scaled{};
         // After each read and at each poll, before the inventory is told.
         std::function<void(const wire::WorkerGraph&)> on_fresh_graph{};
         // Before each inventory.
@@ -125,8 +125,8 @@ public:
     // The writes that somebody else has undone soon after.
     [[nodiscard]] std::uint64_t reversals() const { return reversals_; }
     // What the pods of a pool, or of a role without pools, hold. Empty while they are unknown.
-    [[nodiscard]] std::optional<wire::Holding> holding(Role, const std::string& pool) const;
-    [[nodiscard]] wire::GpuTypes gpu_types(Role, const std::string& pool) const;
+    [[nodiscard]] std::optional<cluster::Holding> holding(Role, const std::string& pool) const;
+    [[nodiscard]] cluster::GpuTypes gpu_types(Role, const std::string& pool) const;
     // The ready replicas on nodes whose notice of removal has expired.
     [[nodiscard]] Replicas expired_notices() const;
     // Why a role has nothing to scale. Empty if each has a workload.
@@ -143,7 +143,7 @@ private:
     };
     // A named pool, or the only pool of a role.
     struct Part : NamedPool {
-        wire::PoolInventory inventory;
+        cluster::PoolInventory inventory;
         std::string object{};  // the name of its GraphPool, once that has been found
         bool gone = false;
         std::optional<InventoryRead> told{};
@@ -153,7 +153,7 @@ private:
     struct Work {
         port::FleetOrder order;
         std::function<void(const port::FleetOutcome&)> done;
-        std::optional<wire::GraphScaling> scaling;
+        std::optional<cluster::GraphScaling> scaling;
         std::string report;  // of pools that have been changed
         int attempts = 0;    // after the graph had changed under our hands
     };
@@ -179,17 +179,17 @@ private:
     void remark(const std::string&) const;
 
     [[nodiscard]] std::pair<Replicas, Replicas> minimums_of(const wire::GraphPool&) const;
-    [[nodiscard]] std::vector<wire::GraphTarget> targets_in(const wire::WorkerGraph&);
+    [[nodiscard]] std::vector<cluster::GraphTarget> targets_in(const wire::WorkerGraph&);
     [[nodiscard]] Part* part_of(const port::FleetTarget&);
-    [[nodiscard]] Part* part_of(const wire::PoolChange&);
+    [[nodiscard]] Part* part_of(const cluster::PoolChange&);
     void plan();
     void plan_on(const wire::WorkerGraph&);
     void send();
-    [[nodiscard]] std::vector<wire::KubeCall> deletion_costs(const wire::PoolChange&);
+    [[nodiscard]] std::vector<wire::KubeCall> deletion_costs(const cluster::PoolChange&);
     void patch_pods(std::vector<wire::KubeCall>);
     void write();
     void answered(unsigned status, const std::string& message);
-    void note(const wire::PoolChange&);
+    void note(const cluster::PoolChange&);
     void report(const std::string&);
     void fail(const std::string& why);
     void finish(port::FleetOutcome::Kind, std::string text);

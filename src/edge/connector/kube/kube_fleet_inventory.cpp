@@ -41,8 +41,8 @@ KubeFleet::KubeFleet(boost::asio::io_context& io, net::KubeClient& client, KubeF
       autoscalers_{client, options_.workloads.on_warning},
       trouble_{client.server() + " has not responded yet"} {
     const auto add = [this](const NamedPool& pool) {
-        parts_.push_back({pool, wire::PoolInventory{{pool.role, pool.name, pool.costs, pool.stated_gpus,
-                                                     options_.pods.grace}}});
+        parts_.push_back({pool, cluster::PoolInventory{{pool.role, pool.name, pool.costs, pool.stated_gpus,
+                                                        options_.pods.grace}}});
     };
     for (const NamedPool& pool : options_.named_pools) add(pool);
     for (const Role role : all_roles) {
@@ -173,7 +173,7 @@ void KubeFleet::follow_parts() {
         const bool ours = callbacks_.owns_counts && callbacks_.owns_counts(part.role);
         if (part.inventory.history().observe(Replicas{pool->replicas}, uptime(), ours)) ++reversals_;
         if (options_.pods.enabled || options_.workloads.pod_deletion_cost)
-            watch_.follow_pods(pool->name, wire::pod_selector_of(*last_, *pool));
+            watch_.follow_pods(pool->name, cluster::pod_selector_of(*last_, *pool));
         targets.push_back(source_->scale_target(pool->name));
     }
     if (options_.pods.enabled) watch_.follow_workloads(source_->objects_to_watch());
@@ -186,7 +186,7 @@ void KubeFleet::tell(Tell which) {
     for (Part& part : parts_) {
         const std::optional<InventoryRead> read = inventory_of(part);
         if (read && (std::exchange(part.told, read) != read || which == Tell::all)) reads.push_back(*read);
-        const std::optional<wire::PodTable>& table = part.inventory.table();
+        const std::optional<cluster::PodTable>& table = part.inventory.table();
         pods.push_back({part.role, part.name, table ? std::optional{table->pods()} : std::nullopt});
     }
     if (callbacks_.on_pods && !watch_.awaits_pods()) callbacks_.on_pods(pods);
@@ -212,7 +212,7 @@ std::optional<InventoryRead> KubeFleet::inventory_of(Part& part) {
     const wire::GraphPool* pool = pool_of(part);
     if (pool == nullptr && !named && !options_.workloads.any() && !graph_missing_) {
         // A role whose component cannot be told keeps its last counts.
-        trouble_ = wire::text_of(wire::pool_of(*last_, part.role, fallback).error());
+        trouble_ = cluster::text_of(cluster::pool_of(*last_, part.role, fallback).error());
         return std::nullopt;
     }
     const bool role_found = std::ranges::any_of(
@@ -221,11 +221,11 @@ std::optional<InventoryRead> KubeFleet::inventory_of(Part& part) {
     auto pods = pods_of(part);
     InventoryRead read = part.inventory.update(
         {*last_, pool, role_found, std::move(pods), claims_ ? claims_->claims() : no_claims,
-         *options_.pods.nodes, wall_time() - wire::notice_lifetime(options_.pods.startup()), uptime()});
+         *options_.pods.nodes, wall_time() - cluster::notice_lifetime(options_.pods.startup()), uptime()});
     if (pool != nullptr) {
         // A planner that waits for a ready graph also waits for surplus pods to go.
         if (!named && !options_.grow_when_not_ready)
-            read.rolling = wire::counts_of(*last_, part.role, fallback).rolling;
+            read.rolling = cluster::counts_of(*last_, part.role, fallback).rolling;
         std::tie(read.min_replicas, read.min_available) = minimums_of(*pool);
     }
     log_news(part, read, pool == nullptr);
@@ -286,16 +286,16 @@ std::vector<std::string> KubeFleet::warnings() const {
     return warnings;
 }
 
-std::optional<wire::Holding> KubeFleet::holding(Role role, const std::string& pool) const {
+std::optional<cluster::Holding> KubeFleet::holding(Role role, const std::string& pool) const {
     const auto found = std::ranges::find_if(
         parts_, [&](const Part& part) { return part.role == role && part.name == pool; });
     return found == parts_.end() ? std::nullopt : found->inventory.holding();
 }
 
-wire::GpuTypes KubeFleet::gpu_types(Role role, const std::string& pool) const {
+cluster::GpuTypes KubeFleet::gpu_types(Role role, const std::string& pool) const {
     const auto found = std::ranges::find_if(
         parts_, [&](const Part& part) { return part.role == role && part.name == pool; });
-    return found == parts_.end() ? wire::GpuTypes{} : found->inventory.gpu_types();
+    return found == parts_.end() ? cluster::GpuTypes{} : found->inventory.gpu_types();
 }
 
 Replicas KubeFleet::expired_notices() const {

@@ -7,9 +7,9 @@
 #include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
 
+#include "cluster/graph_reading.hpp"
+#include "cluster/graph_state.hpp"
 #include "net/http/http_status.hpp"
-#include "wire/kube/graph_reading.hpp"
-#include "wire/kube/graph_state.hpp"
 
 namespace dynaplan::connector {
 
@@ -92,7 +92,7 @@ void KubeGraphs::read_each(const std::set<GraphId>& graphs, Readings done) {
     for (const GraphId& id : graphs) {
         read_one(id, [all, id](const net::KubeResult<wire::WorkerGraph>& graph) {
             if (graph) {
-                all->readings.push_back(wire::reading_of(id, *graph));
+                all->readings.push_back(cluster::reading_of(id, *graph));
             } else {
                 const bool gone = graph.error().status == net::http_status::not_found;
                 all->readings.push_back(
@@ -173,8 +173,8 @@ void KubeGraphs::await(const GraphId& graph, std::function<void(GraphApplied)> d
 
 void KubeGraphs::look(const std::shared_ptr<Wait>& wait) {
     read_one(wait->graph, [this, wait](const net::KubeResult<wire::WorkerGraph>& graph) {
-        const bool run = graph && wire::is_ready(*graph) && !wire::is_rolling(*graph) &&
-                         wire::unstable_pools(*graph).empty();
+        const bool run = graph && cluster::is_ready(*graph) && !cluster::is_rolling(*graph) &&
+                         cluster::unstable_pools(*graph).empty();
         if (run) return wait->done({});
         const bool gone = !graph && graph.error().status == net::http_status::not_found;
         if (gone || Clock::now() >= wait->until) {

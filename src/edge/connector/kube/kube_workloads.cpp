@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/graph_state.hpp"
 #include "net/http/http_status.hpp"
-#include "wire/kube/graph_state.hpp"
 
 namespace dynaplan::connector {
 
@@ -45,7 +45,7 @@ void KubeWorkloads::read_next(const ProgressPtr& progress) {
     wire::WorkerGraph& graph = progress->graph;
     if (progress->next == targets_.size()) {
         graph.name = address_.name;
-        graph.ready_condition = wire::unstable_pools(graph).empty();
+        graph.ready_condition = cluster::unstable_pools(graph).empty();
         return progress->done(std::move(graph));
     }
     if (next_target(progress).address.resource.scalable) return read_workload(progress);

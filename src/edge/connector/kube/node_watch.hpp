@@ -8,8 +8,8 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "cluster/disruptions.hpp"
 #include "net/kube/kube_watch.hpp"
-#include "wire/kube/disruptions.hpp"
 
 namespace dynaplan::connector {
 

@@ -44,7 +44,7 @@ public:
     void set_pause(const std::optional<wire::Pause>&);
     // Adds a plain pause that takes over when the present one ends. set_pause() removes it.
     void set_next_pause(std::optional<TimePoint> until);
-    // Of wire::PauseOrders. Empty if there is none.
+    // Of cluster::PauseOrders. Empty if there is none.
     [[nodiscard]] std::string order_record() const;
     void set_order_record(const std::string&);
     // Whether this planner's one-off events count, and whether the store has them.

@@ -7,9 +7,9 @@
 
 #include "app/adapters/kube_service.hpp"
 #include "app/config/annotations.hpp"
+#include "cluster/graph_cost.hpp"
+#include "cluster/pod_table.hpp"
 #include "discovery/pod_targets.hpp"
-#include "wire/kube/graph_cost.hpp"
-#include "wire/kube/pod_table.hpp"
 #include "wire/kube/workload.hpp"
 
 namespace dynaplan::app {
@@ -93,7 +93,7 @@ struct Deployed {
         return loaded.config;
     }
 
-    [[nodiscard]] wire::PodTable table(const std::string& claim = "{}") const {
+    [[nodiscard]] cluster::PodTable table(const std::string& claim = "{}") const {
         const wire::AcceleratorNames added = config().value().kubernetes.gpu_resources;
         const wire::WorkloadAddress address{{"apps/v1", "things", kind, true, true}, "team", "chat"};
         const auto workload = wire::parse_workload(address, object.dump(), R"({"kind": "Scale"})", added);
@@ -102,9 +102,9 @@ struct Deployed {
         for (const json& pod : pods)
             parsed.push_back(wire::parse_pod(pod.dump(), added).value_or(wire::Pod{}));
         const wire::GraphPool& pool = workload.value().pool;
-        wire::PodTable found{pool, parsed, {{"devices", wire::parse_resource_claim(claim, added)}}, false};
+        cluster::PodTable found{pool, parsed, {{"devices", wire::parse_resource_claim(claim, added)}}, false};
         if (!pool.claims_devices && found.ready() > Replicas{0})
-            CHECK(wire::declared_gpus(pool) == found.largest_replica());
+            CHECK(cluster::declared_gpus(pool) == found.largest_replica());
         return found;
     }
 

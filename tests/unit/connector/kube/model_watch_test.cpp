@@ -100,7 +100,7 @@ struct WatchRig {
         }
     }
     [[nodiscard]] std::int64_t held() const {
-        return fleet ? fleet->holding(Role::decode, "").value_or(wire::Holding{}).gpus.count() : 0;
+        return fleet ? fleet->holding(Role::decode, "").value_or(cluster::Holding{}).gpus.count() : 0;
     }
 
     bool may_watch;

@@ -1,0 +1,22 @@
+#include "wire/kube/pod_patch.hpp"
+
+#include "wire/base/json_at_path.hpp"
+#include "wire/kube/pod_list.hpp"
+
+namespace dynaplan::wire {
+
+KubeCall deletion_cost_patch(const std::string& name_space, const std::string& pod,
+                             const std::optional<std::string>& cost) {
+    using nlohmann::json;
+    json patch;
+    for (const char* key : {deletion_cost_key, own_deletion_cost_key})
+        patch["metadata"]["annotations"][key] = cost ? json(*cost) : json();
+    return {"PATCH",
+            "/api/v1/namespaces/" + path_segment(name_space) + "/pods/" + path_segment(pod),
+            "application/merge-patch+json",
+            patch.dump(),
+            "patch",
+            "pods"};
+}
+
+}  // namespace dynaplan::wire
