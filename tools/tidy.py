@@ -22,6 +22,7 @@ PURE = {
     "core": set(),
     "wire": {"core"},
     "cluster": {"wire", "core"},
+    "engines": {"wire", "core"},
     "model": {"core"},
     "forecast": {"core"},
     "profile": {"core"},
@@ -35,7 +36,7 @@ PURE = {
     "report": {"plan", "model", "wire", "core"},
     "backtest": {"forecast", "wire", "core"},
     "usage": {"backtest", "wire", "core"},
-    "estimate": {"usage", "plan", "model", "backtest", "wire", "core"},
+    "estimate": {"usage", "plan", "model", "backtest", "wire", "core", "engines"},
 }
 _ADAPTER = {"port", "net", "core", "wire"}
 EDGE = {
@@ -45,7 +46,7 @@ EDGE = {
     "schedule": {"core"},
     "bus": _ADAPTER,
     "discovery": _ADAPTER,
-    "traffic": _ADAPTER,
+    "traffic": _ADAPTER | {"engines"},
     "connector": _ADAPTER | {"global", "cluster"},
     "observe": _ADAPTER,
 }

@@ -5,6 +5,7 @@ numeric_options = get_option('b_sanitize').contains('address') ? ['optimization=
 subdir('core')
 subdir('wire')
 subdir('cluster')
+subdir('engines')
 subdir('model')
 subdir('forecast')
 subdir('profile')

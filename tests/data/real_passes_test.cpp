@@ -9,10 +9,10 @@
 #include <span>
 
 #include "data_files.hpp"
+#include "engines/engine_reader.hpp"
 #include "plan/planner.hpp"
 #include "replay/sizing_run.hpp"
 #include "support/scraped_engine.hpp"
-#include "wire/metrics/engine_reader.hpp"
 #include "wire/trace/fpm_trace_reader.hpp"
 
 using namespace dynaplan;
@@ -151,7 +151,7 @@ private:
     Role role_;
     const Traffic* traffic_;
     std::int64_t counter_ = 0;
-    wire::EngineReader reader_{{"1"}};
+    engines::EngineReader reader_{{"1"}};
     double scrape_s_ = 0.0;
 };
 

@@ -141,7 +141,7 @@ TEST_CASE("data: the reuse of prefixes in Mooncake's conversations") {
     const auto trace = app::scan_request_files(
         {(data::folder() / "traces/mooncake_conversation_trace.jsonl").string()}, {}, true);
     REQUIRE(trace);
-    const wire::ReuseRates reuse = trace->reuse.value_or(wire::ReuseRates{});
+    const engines::ReuseRates reuse = trace->reuse.value_or(engines::ReuseRates{});
     CHECK(reuse.block_tokens == 512.0);
     CHECK(reuse.hashed_share == 1.0);
     // An exact count, without sampling, gives 0.374.

@@ -2,17 +2,17 @@
 #include <algorithm>
 #include <string>
 
+#include "engines/engine_reader.hpp"
 #include "fuzz/one_line.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/metrics/engine_reader.hpp"
 #include "wire/step/json_event.hpp"
 
 namespace dynaplan::fuzz {
 
 std::string try_engine_page(std::string_view bytes) {
     constexpr std::string_view separator = "# EOF\n";
-    wire::EngineReader reader{{"w"}};
-    wire::FleetOutcomes outcomes;
+    engines::EngineReader reader{{"w"}};
+    engines::FleetOutcomes outcomes;
     wire::StepLineParser parser;
     for (Seconds at{0.0}; !bytes.empty(); at += Seconds{1.0}) {
         const std::string_view page = bytes.substr(0, bytes.find(separator));
@@ -28,7 +28,7 @@ std::string try_engine_page(std::string_view bytes) {
                 return "a report cannot be read back: " + line;
         }
         for (EventBody& body :
-             outcomes.add("w", scrape->role, scrape->outcome.value_or(wire::EngineOutcome{}), at)) {
+             outcomes.add("w", scrape->role, scrape->outcome.value_or(engines::EngineOutcome{}), at)) {
             std::string line;
             wire::append_event_json(line, Event{{}, std::move(body)});
             Event again;

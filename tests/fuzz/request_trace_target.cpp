@@ -2,8 +2,8 @@
 #include <cmath>
 #include <vector>
 
+#include "engines/prefix_reuse.hpp"
 #include "fuzz/targets.hpp"
-#include "wire/trace/prefix_reuse.hpp"
 #include "wire/trace/request_trace_reader.hpp"
 #include "wire/trace/time_extent.hpp"
 #include "wire/trace/traffic_windows.hpp"

@@ -27,8 +27,8 @@ std::vector<DiagnosticsReport> reports_of(const std::string& name, double ttft_s
     PlannerConfig config = vllm_config({});
     config.ttft = Seconds{ttft_s};
     plan::Planner planner{config};
-    wire::EngineReader reader{{"0"}};
-    wire::FleetOutcomes outcomes;
+    engines::EngineReader reader{{"0"}};
+    engines::FleetOutcomes outcomes;
     DiagnosticsReport last;
     std::vector<DiagnosticsReport> reports;
     const std::string mark = "# at ";

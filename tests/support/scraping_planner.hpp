@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "core/assert.hpp"
+#include "engines/engine_reader.hpp"
 #include "plan/planner.hpp"
 #include "support/scraped_engine.hpp"
 #include "trial/trial.hpp"
-#include "wire/metrics/engine_reader.hpp"
 
 namespace dynaplan::support {
 
@@ -40,7 +40,7 @@ public:
 private:
     struct Target {
         ScrapedEngine engine;
-        wire::EngineReader reader;
+        engines::EngineReader reader;
         TimePoint due;
         ScheduledRequests last{};
     };
@@ -65,7 +65,7 @@ private:
         targets_.try_emplace(
             {joined.engine.worker_id, joined.engine.dp_rank},
             Target{{style_, config.max_kv_tokens},
-                   wire::EngineReader{{joined.engine.worker_id, joined.role, fleet_.mode == Mode::agg}},
+                   engines::EngineReader{{joined.engine.worker_id, joined.role, fleet_.mode == Mode::agg}},
                    now + phase});
         joined.capabilities = {};
         joined.capabilities.max_kv_tokens = config.max_kv_tokens;

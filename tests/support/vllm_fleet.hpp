@@ -5,9 +5,9 @@
 
 #include <doctest/doctest.h>
 
+#include "engines/engine_reader.hpp"
 #include "plan/planner.hpp"
 #include "support/vllm_model.hpp"
-#include "wire/metrics/engine_reader.hpp"
 
 namespace dynaplan::support {
 
@@ -52,7 +52,7 @@ public:
     VllmFleet(std::size_t size, const VllmDevice& device, unsigned seed, const PlannerConfig& config)
         : engines(size, VllmModel{device}), device_{device}, planner_{config}, random_{seed} {
         for (std::size_t i = 0; i < size; ++i)
-            readers_.emplace_back(wire::EngineReaderOptions{std::to_string(i)});
+            readers_.emplace_back(engines::EngineReaderOptions{std::to_string(i)});
     }
 
     void run(int seconds, const VllmLoad& load) {
@@ -156,8 +156,8 @@ private:
     VllmDevice device_;
     plan::Planner planner_;
     std::mt19937 random_;
-    std::vector<wire::EngineReader> readers_;
-    wire::FleetOutcomes outcomes_;
+    std::vector<engines::EngineReader> readers_;
+    engines::FleetOutcomes outcomes_;
     std::vector<double> sent_;
     double now_ = 0.0;
 };

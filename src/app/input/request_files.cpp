@@ -54,7 +54,7 @@ struct FilePass {
 // Reads `text` if it is given, else the file. Prompts are added to `reuse`, if there is one.
 Result<FilePass> read_file_pass(RequestFiles::File& file, std::size_t index,
                                 std::optional<std::string_view> text,
-                                std::optional<wire::PrefixReuse>& reuse) {
+                                std::optional<engines::PrefixReuse>& reuse) {
     FilePass pass;
     if (file.rows) file.rows->clear();
     const auto take = [&](const wire::Arrivals& row, std::uint64_t line) {
@@ -65,7 +65,7 @@ Result<FilePass> read_file_pass(RequestFiles::File& file, std::size_t index,
         if (file.rows) file.rows->push_back(row);
     };
     wire::RequestTraceReader reader{file.options, take};
-    if (reuse) reader.read_prompts(std::bind_front(&wire::PrefixReuse::add, &*reuse));
+    if (reuse) reader.read_prompts(std::bind_front(&engines::PrefixReuse::add, &*reuse));
     if (text) {
         reader.feed(*text);
     } else if (const auto fed = feed_request_file(file.path, reader); !fed) {
@@ -106,7 +106,7 @@ public:
             if (timing.seconds != pass->info.row_seconds) {
                 file.options.row_seconds = timing.seconds;
                 // The second reading of a prompt is no hit.
-                auto repeated = reuse_ ? std::make_optional<wire::PrefixReuse>() : std::nullopt;
+                auto repeated = reuse_ ? std::make_optional<engines::PrefixReuse>() : std::nullopt;
                 pass = read_file_pass(file, index, text, repeated);
             }
         }
@@ -294,7 +294,7 @@ private:
 
     wire::RequestTraceOptions options_;
     RequestFiles out_;
-    std::optional<wire::PrefixReuse> reuse_;
+    std::optional<engines::PrefixReuse> reuse_;
     wire::TimeExtent extent_;
     wire::TimeGrid times_;
     bool aggregated_ = false;

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "core/result.hpp"
+#include "engines/prefix_reuse.hpp"
 #include "traffic/history_fleet.hpp"
-#include "wire/trace/prefix_reuse.hpp"
 #include "wire/trace/request_options.hpp"
 #include "wire/trace/request_trace.hpp"
 #include "wire/trace/time_extent.hpp"
@@ -46,7 +46,7 @@ struct RequestFiles {
     std::string first_defect;       // an invalid row or a damaged file, if there is any
     traffic::HistoryFleet fleet{};  // only a Prometheus history has it
     bool reads_hashes = false;
-    std::optional<wire::ReuseRates> reuse{};  // if block hashes were read and found
+    std::optional<engines::ReuseRates> reuse{};  // if block hashes were read and found
 
     // Delivers the valid rows in file order, without outliers.
     Result<void> for_each(const std::function<void(const wire::Arrivals&)>& take) const;

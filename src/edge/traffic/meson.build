@@ -6,6 +6,6 @@ traffic_units = custom_target(command: unify, output: units.format('traffic').sp
     'models/history_engines.cpp', 'models/history_latency.cpp', 'models/history_models.cpp', 'models/engine_fleets.cpp',
     'models/engine_labels.cpp', 'models/engine_replicas.cpp', 'models/fleet_reader.cpp', 'models/history_checks.cpp', 'models/history_pods.cpp'))
 traffic_lib = static_library('traffic', traffic_units,
-  include_directories: edge, implicit_include_directories: false, dependencies: [core_dep, wire_dep, port_dep, net_dep, boost_dep])
+  include_directories: edge, implicit_include_directories: false, dependencies: [core_dep, wire_dep, engines_dep, port_dep, net_dep, boost_dep])
 traffic_dep = declare_dependency(link_with: traffic_lib, include_directories: edge,
-  dependencies: [core_dep, wire_dep, port_dep, net_dep, boost_dep])
+  dependencies: [core_dep, wire_dep, engines_dep, port_dep, net_dep, boost_dep])

@@ -43,12 +43,12 @@ ScrapeResult PageRound::shared_failure(port::PodState state) const {
                : ScrapeResult::failed;
 }
 
-void join_pages(std::span<wire::EngineScrape> pages) {
+void join_pages(std::span<engines::EngineScrape> pages) {
     if (pages.size() < 2) return;
-    wire::EngineScrape& whole = pages.front();
+    engines::EngineScrape& whole = pages.front();
     std::vector<FpmArrived> reports;
     std::int64_t ranks = 0;
-    for (wire::EngineScrape& page : pages) {
+    for (engines::EngineScrape& page : pages) {
         for (FpmArrived& report : page.reports) {
             report.fpm.dp_rank =
                 ranks + (std::ranges::find(page.ranks, report.fpm.dp_rank) - page.ranks.begin());

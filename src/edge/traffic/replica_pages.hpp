@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "engines/engine_reader.hpp"
 #include "port/scrape_targets.hpp"
 #include "traffic/scrape_loop.hpp"
-#include "wire/metrics/engine_reader.hpp"
 
 namespace dynaplan::traffic {
 
@@ -45,6 +45,6 @@ private:
 
 // Moves the ranks, reports and notices of the other pages into the first. Each server may number its ranks
 // from 0, so they are numbered again in the order of the pages. A single page stays as it is.
-void join_pages(std::span<wire::EngineScrape>);
+void join_pages(std::span<engines::EngineScrape>);
 
 }  // namespace dynaplan::traffic

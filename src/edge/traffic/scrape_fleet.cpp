@@ -13,7 +13,7 @@ using port::PodState;
 
 namespace {
 
-bool shows_no_request(const wire::EngineScrape& scrape) {
+bool shows_no_request(const engines::EngineScrape& scrape) {
     const auto is_idle = [](const FpmArrived& report) {
         return report.totals && report.totals->running == 0.0 && report.fpm.pass.queued == QueuedRequests{};
     };
@@ -121,17 +121,18 @@ bool ScrapeFleet::settle(Engine& engine, ScrapeResult result, const std::string&
     return engine.health == Health::up;
 }
 
-Result<std::vector<wire::EngineScrape>> ScrapeFleet::parse(Engine& engine, std::span<const TimedPage> pages,
-                                                           Seconds now) const {
+Result<std::vector<engines::EngineScrape>> ScrapeFleet::parse(Engine& engine,
+                                                              std::span<const TimedPage> pages,
+                                                              Seconds now) const {
     // The work of a long gap would look like a burst.
     if (engine.readers.empty() || now - engine.read_at > options_.engine_silent) {
-        wire::EngineReaderOptions options = options_.reader;
+        engines::EngineReaderOptions options = options_.reader;
         options.worker_id = engine.target.worker_id;
         options.role = engine.target.role;
-        engine.readers.assign(pages.size(), wire::EngineReader{std::move(options)});
+        engine.readers.assign(pages.size(), engines::EngineReader{std::move(options)});
         engine.reported_at.clear();
     }
-    std::vector<wire::EngineScrape> scrapes;
+    std::vector<engines::EngineScrape> scrapes;
     for (std::size_t i = 0; i < pages.size(); ++i) {
         auto scrape = engine.readers[i].read(pages[i].text, pages[i].at);
         if (!scrape && wire::is_worker_list(pages[i].text))
@@ -152,7 +153,7 @@ Result<std::vector<wire::EngineScrape>> ScrapeFleet::parse(Engine& engine, std::
 void ScrapeFleet::read(Engine& engine, std::span<const TimedPage> pages, Seconds now) {
     auto scrapes = parse(engine, pages, now);
     if (!scrapes) return fail(engine, ScrapeResult::invalid, scrapes.error().message, now);
-    wire::EngineScrape* const scrape = &scrapes->front();
+    engines::EngineScrape* const scrape = &scrapes->front();
     if (!scrape->role_known)
         return fail(engine, ScrapeResult::invalid,
                     "the page does not show the engine's role; give the target role: prefill or decode, or "
@@ -196,7 +197,7 @@ void ScrapeFleet::read(Engine& engine, std::span<const TimedPage> pages, Seconds
         log(false, engine.target.worker_id + " is up (" + std::string{scrape->engine} + ")", now);
 }
 
-void ScrapeFleet::add_outcomes(const Engine& engine, const std::vector<wire::EngineScrape>& scrapes,
+void ScrapeFleet::add_outcomes(const Engine& engine, const std::vector<engines::EngineScrape>& scrapes,
                                Role role, Seconds now) {
     for (std::size_t i = 0; i < scrapes.size(); ++i) {
         const auto& outcome = scrapes[i].outcome;

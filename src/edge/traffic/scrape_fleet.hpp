@@ -12,17 +12,17 @@
 #include <string>
 #include <vector>
 
+#include "engines/engine_reader.hpp"
 #include "port/bus_counts.hpp"
 #include "port/event_sink.hpp"
 #include "port/scrape_targets.hpp"
 #include "traffic/replica_pages.hpp"
 #include "traffic/scrape_loop.hpp"
-#include "wire/metrics/engine_reader.hpp"
 
 namespace dynaplan::traffic {
 
 struct ScrapeFleetOptions {
-    wire::EngineReaderOptions reader{};  // worker_id and role come from each target
+    engines::EngineReaderOptions reader{};  // worker_id and role come from each target
     Seconds engine_silent{10.0};
     bool scales_to_zero = false;
     std::function<void(bool warning, const std::string&)> log{};  // rate-limited
@@ -82,7 +82,7 @@ private:
         bool holds = false;
         bool starting = false;  // its pod is not ready, and it has never answered
         std::optional<Member> member{};
-        std::vector<wire::EngineReader> readers{};  // by page
+        std::vector<engines::EngineReader> readers{};  // by page
         PageRound round{};
         bool idle = false;                    // on its last page
         std::optional<Role> draining_role{};  // set while it reports without being a member
@@ -98,10 +98,10 @@ private:
     };
 
     bool settle(Engine&, ScrapeResult, const std::string& error, std::span<const TimedPage>, Seconds now);
-    Result<std::vector<wire::EngineScrape>> parse(Engine&, std::span<const TimedPage>, Seconds now) const;
+    Result<std::vector<engines::EngineScrape>> parse(Engine&, std::span<const TimedPage>, Seconds now) const;
     void read(Engine&, std::span<const TimedPage>, Seconds now);
     void fail(Engine&, ScrapeResult, const std::string& error, Seconds now);
-    void add_outcomes(const Engine&, const std::vector<wire::EngineScrape>&, Role, Seconds now);
+    void add_outcomes(const Engine&, const std::vector<engines::EngineScrape>&, Role, Seconds now);
     void log_failure(Engine&, ScrapeResult, Seconds now);
     void sleep(Engine&, Seconds now);
     void join(Engine&, Member);
@@ -114,7 +114,7 @@ private:
     port::EventSink& sink_;
     port::BusCounts& counts_;
     std::map<std::string, Engine> engines_;
-    wire::FleetOutcomes outcomes_;
+    engines::FleetOutcomes outcomes_;
     std::string model_;
     bool listed_ = false;
     bool stale_ = false;

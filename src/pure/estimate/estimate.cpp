@@ -22,7 +22,7 @@ double usual_late_of(const EstimateSettings& settings) { return error_budget_of(
 // The history of one model, and the steps in which all of its roles were scraped.
 class MeasuredModel {
 public:
-    MeasuredModel(const wire::EngineHistory& history, const EstimateSettings& settings)
+    MeasuredModel(const engines::EngineHistory& history, const EstimateSettings& settings)
         : history_{history},
           settings_{settings},
           roles_{roles_in(history.role.prefill.steps.empty() ? Mode::agg : Mode::disagg)},
@@ -65,7 +65,7 @@ public:
     bool learn() {
         constexpr double hopeless_late = 0.5;
         for (const Role role : roles_) {
-            const wire::RoleHistory& own = history_.role[role];
+            const engines::RoleHistory& own = history_.role[role];
             RoleModel& model = models_[role];
             model.load = load_of(own, step_s(), kind_of(role),
                                  {ttft_.target_s(), itl_.target_s(), ttft_.usual_mean_s()});
@@ -139,7 +139,7 @@ public:
     }
 
 private:
-    [[nodiscard]] const wire::EngineStep& step(Role role, std::size_t i) const {
+    [[nodiscard]] const engines::EngineStep& step(Role role, std::size_t i) const {
         return history_.role[role].steps[i];
     }
     [[nodiscard]] double step_s() const { return static_cast<double>(history_.step_s); }
@@ -250,7 +250,7 @@ private:
         return doubts;
     }
 
-    const wire::EngineHistory& history_;
+    const engines::EngineHistory& history_;
     const EstimateSettings& settings_;
     std::span<const Role> roles_;
     Latency ttft_;
@@ -289,7 +289,7 @@ Confidence Estimate::confidence() const {
     return worst <= Doubt::itl_per_token || width > narrow_share ? Confidence::medium : Confidence::high;
 }
 
-Estimate estimate_of(const wire::EngineHistory& history, const EstimateSettings& settings) {
+Estimate estimate_of(const engines::EngineHistory& history, const EstimateSettings& settings) {
     constexpr double tolerated_budgets = 2.0;  // the shadow misses more than a closed loop does
     MeasuredModel model{history, settings};
     Estimate e = model.measured();

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "engines/engine_history.hpp"
 #include "usage/what_if.hpp"
-#include "wire/metrics/engine_history.hpp"
 
 namespace dynaplan::estimate {
 
@@ -106,6 +106,6 @@ struct Estimate {
 };
 
 // Leaves the names empty.
-[[nodiscard]] Estimate estimate_of(const wire::EngineHistory&, const EstimateSettings&);
+[[nodiscard]] Estimate estimate_of(const engines::EngineHistory&, const EstimateSettings&);
 
 }  // namespace dynaplan::estimate

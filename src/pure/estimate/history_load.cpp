@@ -96,7 +96,7 @@ Cost cost_of(const model::PassModel& model, const std::vector<StepWork>& steps, 
 }
 
 // The loads that a replica has had without a queue, highest first.
-std::vector<double> carried_loads(const wire::RoleHistory& role, const std::vector<double>& load) {
+std::vector<double> carried_loads(const engines::RoleHistory& role, const std::vector<double>& load) {
     std::vector<double> values;
     for (std::size_t i = 0; i < load.size(); ++i) {
         if (role.steps[i].replicas > 0.0 && load[i] > 0.0 && !is_overloaded(role, i))
@@ -107,7 +107,7 @@ std::vector<double> carried_loads(const wire::RoleHistory& role, const std::vect
 }
 
 // The highest load that a replica has carried for some time.
-double highest_carried(const wire::RoleHistory& role, const std::vector<double>& load) {
+double highest_carried(const engines::RoleHistory& role, const std::vector<double>& load) {
     constexpr std::size_t most_left_out = 30;
     constexpr std::size_t one_in = 50;
     const std::vector<double> values = carried_loads(role, load);
@@ -116,7 +116,7 @@ double highest_carried(const wire::RoleHistory& role, const std::vector<double>&
 
 // The load of a replica whose requests rarely meet. They are then as fast as on an engine that is nearly
 // idle.
-double load_without_batches(const wire::RoleHistory& role, const std::vector<double>& load) {
+double load_without_batches(const engines::RoleHistory& role, const std::vector<double>& load) {
     constexpr double busy_share = 0.5;
     double sum = 0.0;
     double in_flight = 0.0;
@@ -138,9 +138,9 @@ void add_queues(const std::vector<StepWork>& steps, double step_s, std::vector<d
 
 }  // namespace
 
-bool is_overloaded(const wire::RoleHistory& role, std::size_t step) {
+bool is_overloaded(const engines::RoleHistory& role, std::size_t step) {
     constexpr double long_queue = 5.0;  // requests for each engine
-    const wire::EngineStep& s = role.steps[step];
+    const engines::EngineStep& s = role.steps[step];
     return s.replicas > 0.0 && s.waiting >= long_queue * s.replicas * static_cast<double>(role.replica_ranks);
 }
 
@@ -156,7 +156,7 @@ std::vector<double> HistoryLoad::headroom(double slo_attainment) const {
     return all;
 }
 
-HistoryLoad load_of(const wire::RoleHistory& role, double step_s, plan::EngineKind kind,
+HistoryLoad load_of(const engines::RoleHistory& role, double step_s, plan::EngineKind kind,
                     const RoleTargets& targets) {
     constexpr double most_extrapolation = 2.0;  // times what a replica has carried
     const std::vector<StepWork> steps = work_of(role, kind);

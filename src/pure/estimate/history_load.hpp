@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
+#include "engines/engine_history.hpp"
 #include "plan/pipeline/measure/cost.hpp"
-#include "wire/metrics/engine_history.hpp"
 
 namespace dynaplan::estimate {
 
@@ -24,7 +24,7 @@ struct HistoryLoad {
 };
 
 // Its engines had a queue, so some of the requests that arrived may never have been served.
-[[nodiscard]] bool is_overloaded(const wire::RoleHistory&, std::size_t step);
+[[nodiscard]] bool is_overloaded(const engines::RoleHistory&, std::size_t step);
 
 // In seconds. An empty one is unknown.
 struct RoleTargets {
@@ -34,7 +34,7 @@ struct RoleTargets {
 };
 
 // The role must have served requests.
-[[nodiscard]] HistoryLoad load_of(const wire::RoleHistory&, double step_s, plan::EngineKind,
+[[nodiscard]] HistoryLoad load_of(const engines::RoleHistory&, double step_s, plan::EngineKind,
                                   const RoleTargets&);
 
 }  // namespace dynaplan::estimate

@@ -66,15 +66,15 @@ double StepWork::tokens() const {
     return prompt_weight * work.tokens + work.decodes;
 }
 
-std::vector<StepWork> work_of(const wire::RoleHistory& role, plan::EngineKind kind) {
+std::vector<StepWork> work_of(const engines::RoleHistory& role, plan::EngineKind kind) {
     constexpr double remembered_requests = 5.0;  // the sum of their rates; behind the mean lengths
     std::vector<StepWork> all(role.steps.size());
-    wire::EngineStep recent;
+    engines::EngineStep recent;
     for (std::size_t i = 0; i < all.size(); ++i) {
-        const wire::EngineStep& s = role.steps[i];
+        const engines::EngineStep& s = role.steps[i];
         const double kept = std::exp(-s.requests / remembered_requests / std::max(1.0, s.replicas));
-        for (const auto member :
-             {&wire::EngineStep::requests, &wire::EngineStep::prompt_tokens, &wire::EngineStep::decodes})
+        for (const auto member : {&engines::EngineStep::requests, &engines::EngineStep::prompt_tokens,
+                                  &engines::EngineStep::decodes})
             recent.*member = kept * recent.*member + s.*member;
         const double prompt = ratio(recent.prompt_tokens, recent.requests);
         const double cached_share = std::min(1.0, ratio(s.cached_tokens, s.prompt_tokens));

@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
+#include "engines/engine_history.hpp"
 #include "plan/pipeline/measure/cost.hpp"
-#include "wire/metrics/engine_history.hpp"
 
 namespace dynaplan::estimate {
 
@@ -23,7 +23,7 @@ struct StepWork {
     [[nodiscard]] double tokens() const;
 };
 
-[[nodiscard]] std::vector<StepWork> work_of(const wire::RoleHistory&, plan::EngineKind);
+[[nodiscard]] std::vector<StepWork> work_of(const engines::RoleHistory&, plan::EngineKind);
 
 struct FittedPasses {
     model::PassModel model;

@@ -15,7 +15,7 @@ struct Observation {
     std::vector<Weighted> steps{};  // their utilization, by their load
 };
 
-std::vector<Observation> observations_of(const Latency& latency, const wire::RoleHistory& role,
+std::vector<Observation> observations_of(const Latency& latency, const engines::RoleHistory& role,
                                          const HistoryLoad& load, std::size_t window_steps) {
     std::vector<Observation> all;
     for (std::size_t i = 0; i < latency.windows().size(); ++i) {
@@ -76,7 +76,7 @@ void drop_incidents(std::vector<Observation>& all, const SpeedLine& line) {
 
 // A window has several steps, and the busiest of them cause most of its misses. So they are divided among the
 // steps by the curve of the last round.
-void LateCurve::fit(const Latency& latency, const wire::RoleHistory& role, const HistoryLoad& load,
+void LateCurve::fit(const Latency& latency, const engines::RoleHistory& role, const HistoryLoad& load,
                     std::size_t window_steps) {
     constexpr double line_requests = 1000.0;  // in each cell, the line counts as much as so many requests
     constexpr double least_late = 1e-4;       // lets a step take misses that the curve did not expect
@@ -105,7 +105,7 @@ void LateCurve::fit(const Latency& latency, const wire::RoleHistory& role, const
     }
 }
 
-void LateCurve::add(const Latency& latency, const wire::RoleHistory& role, const HistoryLoad& load,
+void LateCurve::add(const Latency& latency, const engines::RoleHistory& role, const HistoryLoad& load,
                     std::size_t window_steps) {
     LateCurve own;
     own.fit(latency, role, load, window_steps);

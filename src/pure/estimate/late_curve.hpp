@@ -12,11 +12,11 @@ namespace dynaplan::estimate {
 class LateCurve {
 public:
     // Adds the misses of one more target of the role.
-    void add(const Latency&, const wire::RoleHistory&, const HistoryLoad&, std::size_t window_steps);
+    void add(const Latency&, const engines::RoleHistory&, const HistoryLoad&, std::size_t window_steps);
     [[nodiscard]] double at(double utilization) const;
 
 private:
-    void fit(const Latency&, const wire::RoleHistory&, const HistoryLoad&, std::size_t window_steps);
+    void fit(const Latency&, const engines::RoleHistory&, const HistoryLoad&, std::size_t window_steps);
 
     static constexpr double cell_width = 0.04;
     static constexpr std::size_t cells = 50;

@@ -26,15 +26,15 @@ double mean_ms_of(const LatencyHistogram& h) {
     return sum / plan::pipeline::count_of(h);
 }
 
-bool is_calm(std::span<const wire::EngineStep> steps) {
+bool is_calm(std::span<const engines::EngineStep> steps) {
     constexpr double most_factor = 1.4;
-    const auto [slowest, fastest] = std::ranges::minmax(steps, {}, &wire::EngineStep::requests);
+    const auto [slowest, fastest] = std::ranges::minmax(steps, {}, &engines::EngineStep::requests);
     return fastest.requests <= most_factor * slowest.requests &&
-           std::ranges::count(steps, fastest.replicas, &wire::EngineStep::replicas) == std::ssize(steps);
+           std::ranges::count(steps, fastest.replicas, &engines::EngineStep::replicas) == std::ssize(steps);
 }
 
 // With counts that add up to 1. The mean ITL of a request varies far less than single tokens do.
-LatencyHistogram shares_of(const wire::LatencyWindow& window) {
+LatencyHistogram shares_of(const engines::LatencyWindow& window) {
     constexpr double request_deviation = 0.1;  // of its logarithm
     LatencyHistogram h = window.rates;
     const double count = plan::pipeline::count_of(h);
@@ -88,10 +88,10 @@ std::optional<double> delivered_s(const std::vector<LatencyHistogram>& all,
 
 }  // namespace
 
-Latency::Latency(const wire::EngineHistory& history, const std::vector<wire::LatencyWindow>& recorded,
+Latency::Latency(const engines::EngineHistory& history, const std::vector<engines::LatencyWindow>& recorded,
                  Role role, std::optional<double> target_s, double late_share)
     : windows_(recorded.size()) {
-    const wire::RoleHistory& own = history.role[role];
+    const engines::RoleHistory& own = history.role[role];
     std::vector<LatencyHistogram> shares(recorded.size());
     double calm_requests = 0.0;
     for (std::size_t i = 0; i < recorded.size(); ++i) {

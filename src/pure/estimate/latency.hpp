@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
+#include "engines/engine_history.hpp"
 #include "plan/pipeline/measure/histogram.hpp"
-#include "wire/metrics/engine_history.hpp"
 
 namespace dynaplan::estimate {
 
@@ -21,7 +21,7 @@ public:
 
     // `role` measures it. Without a target, it is the lowest bound of a bucket that all but `late_share` of
     // the requests usually meet.
-    Latency(const wire::EngineHistory&, const std::vector<wire::LatencyWindow>&, Role role,
+    Latency(const engines::EngineHistory&, const std::vector<engines::LatencyWindow>&, Role role,
             std::optional<double> target_s, double late_share);
 
     // Empty if there is no histogram, and none was given.

@@ -9,7 +9,7 @@ wire_request_src = files('base/date_time.cpp', 'trace/json_splitter.cpp', 'trace
   'base/cell_text.cpp', 'trace/request_columns.cpp', 'trace/request_options.cpp', 'trace/request_values.cpp',
   'trace/request_doubts.cpp', 'trace/row_timing.cpp', 'trace/time_grid.cpp',
   'base/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp',
-  'trace/history_scope.cpp', 'trace/stock_file.cpp', 'trace/known_files.cpp', 'trace/prefix_reuse.cpp', 'trace/prompt_blocks.cpp')
+  'trace/history_scope.cpp', 'trace/stock_file.cpp', 'trace/known_files.cpp', 'trace/prompt_blocks.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
 wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp',
   'step/batch_text.cpp', 'step/margin_text.cpp', 'step/pool_text.cpp', 'step/summary_text.cpp', 'step/trial_text.cpp',
@@ -24,10 +24,8 @@ wire_planner_src = files('step/config_update.cpp', 'kube/scale_request_json.cpp'
 # Profiles: NPZ files and their JSON form.
 wire_profile_src = files('profile/npy.cpp', 'profile/npy_header.cpp', 'profile/npz.cpp', 'profile/pre_swept.cpp', 'profile/profile_columns.cpp')
 # Metrics of others: Prometheus' answers, and pages of metrics.
-wire_metrics_src = files('metrics/async_page.cpp', 'metrics/engine_context.cpp', 'metrics/engine_counters.cpp', 'metrics/engine_departures.cpp',
-  'metrics/engine_losses.cpp',
-    'metrics/engine_outcomes.cpp', 'metrics/engine_page.cpp', 'metrics/engine_reader.cpp',
-  'metrics/engine_table.cpp', 'metrics/engine_window.cpp',
+wire_metrics_src = files('metrics/async_page.cpp', 'metrics/engine_page.cpp',
+  'metrics/engine_table.cpp',
   'metrics/frontend_page.cpp', 'metrics/gateway_table.cpp', 'metrics/metric_value.cpp', 'metrics/metrics_line.cpp', 'metrics/metrics_text.cpp', 'metrics/prometheus_answer.cpp',
   'metrics/prometheus_range.cpp')
 wire_units = custom_target(command: unify, output: units.format('wire').split(),

@@ -12,9 +12,9 @@
 
 #include "bench/estimate/vllm_series.hpp"
 #include "core/assert.hpp"
+#include "engines/engine_reader.hpp"
 #include "plan/planner.hpp"
 #include "trial/hpa.hpp"
-#include "wire/metrics/engine_reader.hpp"
 
 namespace dynaplan::bench {
 
@@ -209,7 +209,7 @@ public:
         if (auto* joined = std::get_if<EngineJoined>(&event.body)) {
             const std::string& id = joined->engine.worker_id;
             readers_.try_emplace(
-                id, wire::EngineReaderOptions{id, joined->role, planner_.config().mode == Mode::agg});
+                id, engines::EngineReaderOptions{id, joined->role, planner_.config().mode == Mode::agg});
             engines_.join(*joined);
             const auto kv_tokens = joined->capabilities.max_kv_tokens;
             joined->capabilities = {};
@@ -236,8 +236,8 @@ public:
 private:
     plan::Planner planner_;
     Engines& engines_;
-    std::map<std::string, wire::EngineReader> readers_;
-    wire::FleetOutcomes outcomes_;
+    std::map<std::string, engines::EngineReader> readers_;
+    engines::FleetOutcomes outcomes_;
 };
 
 trial::Outcome close_the_loop(const trial::Setup& setup, const Options& o) {

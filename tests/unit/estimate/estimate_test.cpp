@@ -45,8 +45,8 @@ struct Engines {
         };
     }
 
-    [[nodiscard]] wire::EngineHistory history() const {
-        wire::EngineHistory h{.step_s = 600, .startup_s = 120.0, .replica_label = "pod"};
+    [[nodiscard]] engines::EngineHistory history() const {
+        engines::EngineHistory h{.step_s = 600, .startup_s = 120.0, .replica_label = "pod"};
         h.role.decode.replica_gpus = 1.0;
         for (std::size_t i = 0; i < steps; ++i) {
             const double most = slots / (slots + outputs * fixed_s / request_s);
@@ -70,7 +70,7 @@ struct Engines {
         return estimate_of(history(), {.ttft_s = 5.0, .itl_s = itl_s});
     }
     [[nodiscard]] double capacity_rps(double itl_s) const {
-        const wire::RoleHistory role = history().role.decode;
+        const engines::RoleHistory role = history().role.decode;
         return role.steps[1].requests /
                load_of(role, 600.0, plan::EngineKind::aggregated, {5.0, itl_s}).load[1];
     }
@@ -131,7 +131,7 @@ TEST_CASE("a level load shows only a bound, and never a loss for a fleet that re
 }
 
 TEST_CASE("the TTFT bounds the time of a prompt that the passes cannot tell from that of its output") {
-    const wire::RoleHistory role = Engines{}.history().role.decode;
+    const engines::RoleHistory role = Engines{}.history().role.decode;
     CHECK(load_of(role, 600.0, plan::EngineKind::aggregated, {1.0, 0.05, 0.03}).cost.prompt_s < 0.035);
 }
 
@@ -150,7 +150,7 @@ TEST_CASE("an engine upgrade and a warning make the confidence low") {
         Engines{.slowness = [](std::size_t i) { return i < 6 * day ? 1.0 : 0.75; }}.estimated(0.025);
     CHECK(upgraded.doubts.contains(Doubt::speed_changed));
     CHECK(upgraded.confidence() == Confidence::low);
-    wire::EngineHistory history = Engines{}.history();
+    engines::EngineHistory history = Engines{}.history();
     history.warnings.emplace_back("something");
     CHECK(estimate_of(history, {.ttft_s = 5.0, .itl_s = 0.025}).confidence() == Confidence::low);
 }
@@ -161,8 +161,8 @@ TEST_CASE("any counters give finite figures within their range, or none") {
         return std::array{usual, usual, usual, 0.0, 1e-9, 1e11}.at(random() % 6);
     };
     for (std::size_t round = 0; round < 60; ++round) {
-        wire::EngineHistory h = Engines{.steps = 1 + round}.history();
-        for (wire::EngineStep& s : h.role.decode.steps) {
+        engines::EngineHistory h = Engines{.steps = 1 + round}.history();
+        for (engines::EngineStep& s : h.role.decode.steps) {
             s = {static_cast<double>(random() % 4),
                  0.0,
                  odd(s.requests),
@@ -174,7 +174,7 @@ TEST_CASE("any counters give finite figures within their range, or none") {
                  random() % 8 == 0 ? odd(1.0) : 0.0,
                  odd(0.5)};
         }
-        for (wire::LatencyWindow& window : h.itl) window.rates.sum_ms = odd(window.rates.sum_ms);
+        for (engines::LatencyWindow& window : h.itl) window.rates.sum_ms = odd(window.rates.sum_ms);
         if (round % 3 == 0) h.role.prefill = h.role.decode;
         if (round % 5 == 0) h.itl.clear();
         const Estimate e = estimate_of(h, {});

@@ -5,15 +5,14 @@ wire_fpm_test_src = files('fpm/fpm_admit_test.cpp', 'fpm/fpm_allocation_test.cpp
   'fpm/fpm_key_scan_test.cpp', 'fpm/fpm_proto_test.cpp', 'trace/fpm_trace_path_test.cpp', 'trace/fpm_trace_reader_test.cpp', 'trace/fpm_trace_test.cpp',
   'base/gzip_test.cpp')
 wire_request_test_src = files('base/date_time_test.cpp', 'trace/request_trace_reader_test.cpp', 'trace/traffic_windows_test.cpp',
-  'trace/request_shapes_test.cpp', 'trace/request_spellings_test.cpp', 'trace/time_extent_test.cpp', 'trace/stock_file_test.cpp',
-  'trace/prefix_reuse_test.cpp')
+  'trace/request_shapes_test.cpp', 'trace/request_spellings_test.cpp', 'trace/time_extent_test.cpp', 'trace/stock_file_test.cpp')
 wire_event_plane_test_src = files('plane/broker_url_test.cpp', 'kube/command_words_test.cpp', 'discovery/discovery_key_test.cpp',
   'discovery/discovery_record_test.cpp', 'plane/endpoint_name_test.cpp', 'plane/envelope_json_test.cpp', 'plane/envelope_test.cpp',
   'plane/event_plane_proto_test.cpp', 'kube/graph_names_test.cpp', 'kube/graph_pools_test.cpp', 'discovery/instance_id_test.cpp',
   'discovery/worker_list_test.cpp', 'kube/argument_limits_test.cpp', 'kube/endpoint_slice_test.cpp',
   'kube/kube_entries_test.cpp', 'kube/kube_metadata_test.cpp', 'kube/pause_test.cpp',
   'discovery/model_card_test.cpp', 'plane/nats_subject_test.cpp', 'base/percent_test.cpp', 'discovery/worker_cards_test.cpp', 'kube/worker_info_test.cpp', 'plane/zmq_frames_test.cpp')
-wire_metrics_test_src = files('metrics/async_page_test.cpp', 'metrics/engine_kinds_test.cpp', 'metrics/engine_reader_test.cpp', 'metrics/metrics_text_test.cpp', 'metrics/prometheus_answer_test.cpp')
+wire_metrics_test_src = files('metrics/async_page_test.cpp', 'metrics/metrics_text_test.cpp', 'metrics/prometheus_answer_test.cpp')
 wire_profile_test_src = files('profile/npz_test.cpp', 'profile/pre_swept_test.cpp', 'profile/profile_columns_test.cpp')
 wire_planner_test_src = files('kube/scale_request_json_test.cpp')
 wire_test_units = custom_target(command: unify, output: units.format('wire_test').split(),

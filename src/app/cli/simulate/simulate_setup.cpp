@@ -47,7 +47,7 @@ bool describes_fleet(std::string_view field) {
            field == "prefill_price";
 }
 
-std::string reuse_note(const wire::ReuseRates& reuse) {
+std::string reuse_note(const engines::ReuseRates& reuse) {
     constexpr double nearly_all = 0.99;
     constexpr double million = 1e6;
     std::string note = fmt::format(
@@ -57,8 +57,9 @@ std::string reuse_note(const wire::ReuseRates& reuse) {
         "with "
         "{:g} million {:.0f} %. Replicas with separate caches hit less. Set --kv-hit-rate if you know your "
         "rate.",
-        reuse.block_tokens, 100.0 * reuse.unlimited, wire::ReuseRates::large_cache_tokens / million,
-        100.0 * reuse.large_cache, wire::ReuseRates::small_cache_tokens / million, 100.0 * reuse.small_cache);
+        reuse.block_tokens, 100.0 * reuse.unlimited, engines::ReuseRates::large_cache_tokens / million,
+        100.0 * reuse.large_cache, engines::ReuseRates::small_cache_tokens / million,
+        100.0 * reuse.small_cache);
     if (reuse.hashed_share < nearly_all)
         note +=
             fmt::format("\nThe hashes cover only {:.0f} % of the prompt tokens. The others count as misses.",
@@ -251,7 +252,7 @@ private:
         return own;
     }
 
-    void offer_hit_rate(const wire::ReuseRates& reuse) {
+    void offer_hit_rate(const engines::ReuseRates& reuse) {
         constexpr double steps = 1000.0;  // further digits are noise
         sources_.measurements.emplace_back(
             from_block_hashes, trial::Measurements{.hit_rate = std::round(steps * reuse.unlimited) / steps});

@@ -42,13 +42,13 @@ struct Workload {
     std::string about;                  // "conversation.jsonl (Mooncake JSONL)"
     std::vector<std::string> warnings;  // what of the trace is not used
     std::vector<std::string> assumptions;
-    Seconds unknown{0.0};                   // gaps in the history
-    Seconds omitted{0.0};                   // of the trace, after the end of the run
-    std::optional<TimePoint> start;         // Unix time, if the trace has one
-    std::optional<TraceTotals> totals;      // of the whole trace, before --scale, --speed and --minutes
-    wire::SuppliedLengths supplied;         // that the trace lacks altogether
-    trial::Measurements measured;           // by Prometheus
-    std::optional<wire::ReuseRates> reuse;  // of the whole trace
+    Seconds unknown{0.0};                      // gaps in the history
+    Seconds omitted{0.0};                      // of the trace, after the end of the run
+    std::optional<TimePoint> start;            // Unix time, if the trace has one
+    std::optional<TraceTotals> totals;         // of the whole trace, before --scale, --speed and --minutes
+    wire::SuppliedLengths supplied;            // that the trace lacks altogether
+    trial::Measurements measured;              // by Prometheus
+    std::optional<engines::ReuseRates> reuse;  // of the whole trace
 };
 
 inline constexpr std::string_view workload_shapes = "constant, sine, ramp, step, spike, onoff";

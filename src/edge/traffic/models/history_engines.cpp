@@ -13,13 +13,13 @@ namespace dynaplan::traffic {
 
 namespace {
 
-using wire::EngineStep;
+using engines::EngineStep;
 using ByServer = FleetReader::ByServer;
 
 // Reads the steps of all roles.
 class StepReader {
 public:
-    StepReader(const FleetReader& reader, wire::EngineHistory& history)
+    StepReader(const FleetReader& reader, engines::EngineHistory& history)
         : reader_{reader}, history_{history} {}
 
     Result<void> read() {
@@ -157,7 +157,7 @@ private:
     }
 
     const FleetReader& reader_;
-    wire::EngineHistory& history_;
+    engines::EngineHistory& history_;
     ByServer requests_;
     std::vector<GridValues> serving_;  // by replica
 };
@@ -175,9 +175,9 @@ wire::HistoryPeriod lifetime_of(const HistoryModel& model, const wire::HistoryPe
 }
 
 // One series may be one engine, or the sum that a collector has made of several.
-Result<void> check_for_sums(const HistoryModel& model, wire::EngineHistory& history) {
+Result<void> check_for_sums(const HistoryModel& model, engines::EngineHistory& history) {
     constexpr double overfull_share = 1.05;
-    const wire::RoleHistory& role = history.role.decode;
+    const engines::RoleHistory& role = history.role.decode;
     const bool overfull = std::ranges::any_of(role.steps, [&](const EngineStep& s) {
         return s.replicas > 0.0 &&
                s.kv_share > overfull_share * s.replicas * static_cast<double>(role.replica_ranks);
@@ -195,11 +195,11 @@ Result<void> check_for_sums(const HistoryModel& model, wire::EngineHistory& hist
 
 }  // namespace
 
-Result<wire::EngineHistory> read_engine_history(RangeClient& client, const HistoryQuery& query,
-                                                const HistoryModel& model) {
+Result<engines::EngineHistory> read_engine_history(RangeClient& client, const HistoryQuery& query,
+                                                   const HistoryModel& model) {
     FleetReader reader{client, model, (query.matchers.empty() ? "" : query.matchers + ",") + model.matchers,
                        survey_grid(query.period)};
-    wire::EngineHistory history{
+    engines::EngineHistory history{
         .replica_label = model.replica_label, .has_copies = model.has_copies, .warnings = model.warnings};
     const auto scrape_s = check_counter_resets(reader, history.warnings).and_then([&] {
         return measure_scrape_interval(reader);

@@ -46,7 +46,7 @@ LatencyHistogram histogram_of(const std::map<double, double>& within, double sum
 
 // Fills the windows that are still empty.
 Result<void> add_histogram(const FleetReader& reader, const std::string& name, bool is_per_token,
-                           const TimeGrid& grid, Role role, std::vector<wire::LatencyWindow>& windows) {
+                           const TimeGrid& grid, Role role, std::vector<engines::LatencyWindow>& windows) {
     std::vector<std::map<double, double>> within(windows.size());
     std::vector<double> sums(windows.size());
     bool found = false;
@@ -69,12 +69,12 @@ Result<void> add_histogram(const FleetReader& reader, const std::string& name, b
 }
 
 // The names are in order of preference.
-Result<std::vector<wire::LatencyWindow>> read_latency(const FleetReader& reader,
-                                                      const wire::EngineHistory& history, Role role,
-                                                      std::initializer_list<HistogramName> names) {
+Result<std::vector<engines::LatencyWindow>> read_latency(const FleetReader& reader,
+                                                         const engines::EngineHistory& history, Role role,
+                                                         std::initializer_list<HistogramName> names) {
     const auto size = static_cast<std::int64_t>(history.window_steps);
     const TimeGrid grid{reader.grid.start, size * reader.grid.step, reader.grid.points / size};
-    std::vector<wire::LatencyWindow> windows(static_cast<std::size_t>(grid.points));
+    std::vector<engines::LatencyWindow> windows(static_cast<std::size_t>(grid.points));
     const auto lacks_some = [&] {
         for (std::size_t i = 0; i < windows.size(); ++i) {
             if (windows[i].rates.counts.empty() &&
@@ -95,7 +95,7 @@ Result<std::vector<wire::LatencyWindow>> read_latency(const FleetReader& reader,
 
 }  // namespace
 
-Result<void> read_history_latencies(const FleetReader& reader, wire::EngineHistory& history) {
+Result<void> read_history_latencies(const FleetReader& reader, engines::EngineHistory& history) {
     constexpr std::int64_t window_s = 300;
     history.window_steps = static_cast<std::size_t>(
         std::clamp<std::int64_t>(window_s / reader.grid.step, 1, reader.grid.points));
@@ -107,7 +107,7 @@ Result<void> read_history_latencies(const FleetReader& reader, wire::EngineHisto
                         {{"request_time_per_output_token_seconds", false},
                          {"inter_token_latency_seconds", true},
                          {"time_per_output_token_seconds", true}})
-        .map([&history](std::vector<wire::LatencyWindow>&& itl) { history.itl = std::move(itl); });
+        .map([&history](std::vector<engines::LatencyWindow>&& itl) { history.itl = std::move(itl); });
 }
 
 }  // namespace dynaplan::traffic

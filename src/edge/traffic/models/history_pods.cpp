@@ -113,7 +113,7 @@ std::vector<ReplicaPods> pods_of_replicas(const HistoryModel& model, const Recor
 
 // Adds the time before each start of the replica, and returns how many steps each took.
 std::vector<std::size_t> add_starts(const GridValues& serving, const GridValues& placed, std::size_t longest,
-                                    std::vector<wire::EngineStep>& steps) {
+                                    std::vector<engines::EngineStep>& steps) {
     std::vector<std::size_t> lengths;
     serving.for_each([&](std::size_t ready, double) {
         std::size_t length = 0;
@@ -128,7 +128,7 @@ std::vector<std::size_t> add_starts(const GridValues& serving, const GridValues&
 
 // Those that an autoscaler ordered, and removed before they were ready.
 void add_cancelled_pods(const HistoryModel& model, const RecordedPods& pods, std::size_t longest,
-                        wire::EngineHistory& history) {
+                        engines::EngineHistory& history) {
     std::set<std::string> served;
     std::map<std::string, Role> owners;
     for (const HistoryPage& page : model.pages) {
@@ -148,7 +148,7 @@ void add_cancelled_pods(const HistoryModel& model, const RecordedPods& pods, std
 }  // namespace
 
 Result<void> read_history_pods(const FleetReader& reader, const std::vector<GridValues>& serving,
-                               wire::EngineHistory& history) {
+                               engines::EngineHistory& history) {
     const auto pods = read_pods(reader);
     if (!pods) return tl::unexpected{pods.error()};
     const auto longest = static_cast<std::size_t>(longest_start_s / reader.grid.step);
@@ -158,7 +158,7 @@ Result<void> read_history_pods(const FleetReader& reader, const std::vector<Grid
     std::vector<std::size_t> starts;
     for (std::size_t i = 0; i < replicas.size(); ++i) {
         const auto& [role, shares] = replicas[i];
-        wire::RoleHistory& own = history.role[role];
+        engines::RoleHistory& own = history.role[role];
         double gpus = 0.0;
         for (const auto& [pod, share] : shares) gpus += share * pod->total_gpus();
         serving[i].for_each([&, role = role](std::size_t point, double) {

@@ -2,14 +2,14 @@
 // held them without serving.
 #pragma once
 
+#include "engines/engine_history.hpp"
 #include "traffic/models/fleet_reader.hpp"
-#include "wire/metrics/engine_history.hpp"
 
 namespace dynaplan::traffic {
 
 // `serving` has the points at which each replica was scraped. The history must have its steps. Sets the
 // GPUs, the pods and the starting replicas of each role, and the startup time if a pod shows it.
 Result<void> read_history_pods(const FleetReader&, const std::vector<GridValues>& serving,
-                               wire::EngineHistory&);
+                               engines::EngineHistory&);
 
 }  // namespace dynaplan::traffic

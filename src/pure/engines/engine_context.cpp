@@ -1,6 +1,6 @@
-#include "wire/metrics/engine_context.hpp"
+#include "engines/engine_context.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 namespace {
 
@@ -8,13 +8,14 @@ constexpr double kept_share = 0.9;  // per page with several requests; the lengt
 constexpr double least_shared_share = 0.1;  // of the input; less may be an error of the mean lengths
 constexpr double most_shared_share = 0.99;  // of a context; each request has at least a block of its own
 
-double cache_in_use(const Quantities& q, double capacity) {
-    return q.has(Quantity::kv_tokens) ? q[Quantity::kv_tokens] : q[Quantity::kv_usage] * capacity;
+double cache_in_use(const wire::Quantities& q, double capacity) {
+    return q.has(wire::Quantity::kv_tokens) ? q[wire::Quantity::kv_tokens]
+                                            : q[wire::Quantity::kv_usage] * capacity;
 }
 
 // A decode engine allocates a request's KV before the transfer, which waits for a prefill engine.
-double holders(const Quantities& q, const WindowInput& in) {
-    return q[Quantity::running] + (in.prefills ? 0.0 : q[Quantity::in_transit]);
+double holders(const wire::Quantities& q, const WindowInput& in) {
+    return q[wire::Quantity::running] + (in.prefills ? 0.0 : q[wire::Quantity::in_transit]);
 }
 
 }  // namespace
@@ -24,7 +25,7 @@ double holders(const Quantities& q, const WindowInput& in) {
 void EngineContext::observe(const WindowInput& in, const MeanLengths& lengths) {
     const double running = holders(in.now, in);
     const double used = cache_in_use(in.now, in.kv_capacity);
-    if (running > 1.0 && used > 0.0 && in.increase[Quantity::itl_count] > 0.0) {
+    if (running > 1.0 && used > 0.0 && in.increase[wire::Quantity::itl_count] > 0.0) {
         saved_ = kept_share * saved_ + running * (lengths.input + lengths.output / 2.0) - used;
         others_ = kept_share * others_ + running - 1.0;
     }
@@ -33,7 +34,7 @@ void EngineContext::observe(const WindowInput& in, const MeanLengths& lengths) {
     double others = 0.0;
     // Of the requests that share a prefix, all but one have found it in the cache.
     double shared = std::clamp(quotient(saved_, others_, lengths.cached), 0.0, 2.0 * lengths.cached);
-    for (const Quantities* page : {&in.before, &in.now}) {
+    for (const wire::Quantities* page : {&in.before, &in.now}) {
         const double own = cache_in_use(*page, in.kv_capacity);
         requests += holders(*page, in);
         all_used += own;
@@ -45,4 +46,4 @@ void EngineContext::observe(const WindowInput& in, const MeanLengths& lengths) {
     tokens_ = (all_used + others * shared_) / requests;
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

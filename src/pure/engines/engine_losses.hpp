@@ -6,16 +6,17 @@
 
 #include "wire/metrics/engine_page.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 class EngineLosses {
 public:
     // The requests that were lost between the pages. Empty if the engine does not count its answers.
     // `left` clients got an error for leaving, which is not among the answers.
-    [[nodiscard]] std::optional<double> count(const EnginePage& before, const EnginePage& now, double left);
+    [[nodiscard]] std::optional<double> count(const wire::EnginePage& before, const wire::EnginePage& now,
+                                              double left);
 
 private:
-    [[nodiscard]] double count_stuck(const EnginePage& before, const EnginePage& now);
+    [[nodiscard]] double count_stuck(const wire::EnginePage& before, const wire::EnginePage& now);
 
     std::optional<double> balance_;  // answers less first tokens, once the requests in progress have ended
     double lowest_ = 0.0;            // its lower bound on the last page
@@ -23,4 +24,4 @@ private:
     std::optional<double> files_;  // the same with the open files, while the engine sleeps
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

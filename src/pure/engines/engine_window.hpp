@@ -5,9 +5,9 @@
 
 #include "core/fpm.hpp"
 #include "core/pass_totals.hpp"
-#include "wire/metrics/engine_context.hpp"
+#include "engines/engine_context.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 struct WindowWork {
     PassTotals totals;
@@ -41,9 +41,9 @@ private:
     EngineCounters counters_;
     EngineContext context_;
     Span span_;
-    Quantities carried_;    // increases that no pass has accounted for yet
-    Quantities recent_;     // decayed sums of the increases
-    double quiet_s_ = 0.0;  // since the last pass, while requests were running
+    wire::Quantities carried_;  // increases that no pass has accounted for yet
+    wire::Quantities recent_;   // decayed sums of the increases
+    double quiet_s_ = 0.0;      // since the last pass, while requests were running
     double since_pass_s_ = 0.0;
     double unspent_s_ = 0.0;   // elapsed time that was not attributed to passes
     double step_s_ = 0.0;      // the latest time between two tokens of a request
@@ -52,4 +52,4 @@ private:
     double chunked_ = 0.0;     // prompt tokens that were reported before the engine counted them
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

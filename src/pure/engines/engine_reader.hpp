@@ -11,10 +11,10 @@
 
 #include "core/event.hpp"
 #include "core/result.hpp"
-#include "wire/metrics/engine_outcomes.hpp"
-#include "wire/metrics/engine_window.hpp"
+#include "engines/engine_outcomes.hpp"
+#include "engines/engine_window.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 struct EngineReaderOptions {
     std::string worker_id;
@@ -48,13 +48,13 @@ public:
     [[nodiscard]] Result<EngineScrape> read(std::string_view page, Seconds at);
 
 private:
-    void add_reports(const EnginePage&, Seconds at, EngineScrape& out);
-    void follow_pauses(const EnginePage&, bool first);
+    void add_reports(const wire::EnginePage&, Seconds at, EngineScrape& out);
+    void follow_pauses(const wire::EnginePage&, bool first);
 
     EngineReaderOptions options_;
-    EnginePage last_;
+    wire::EnginePage last_;
     Seconds last_at_{0.0};
-    std::optional<EnginePage> before_reset_;
+    std::optional<wire::EnginePage> before_reset_;
     std::optional<Seconds> reset_at_;
     std::optional<Seconds> unstable_until_;
     std::int64_t pages_ = 0;
@@ -63,4 +63,4 @@ private:
     OutcomeReader outcomes_;
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

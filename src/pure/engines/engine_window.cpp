@@ -1,10 +1,10 @@
-#include "wire/metrics/engine_window.hpp"
+#include "engines/engine_window.hpp"
 
 #include <algorithm>
 #include <cmath>
 #include <utility>
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 namespace {
 
@@ -28,19 +28,21 @@ std::int64_t whole_count(double value) {
     return value > 0.0 ? std::llround(std::clamp(value, 1.0, largest)) : 0;
 }
 
-void accumulate_counters(Quantities& sum, double kept, const Quantities& more) {
-    for (std::size_t i = 0; i < counter_quantities; ++i) {
-        const auto q = static_cast<Quantity>(i);
+void accumulate_counters(wire::Quantities& sum, double kept, const wire::Quantities& more) {
+    for (std::size_t i = 0; i < wire::counter_quantities; ++i) {
+        const auto q = static_cast<wire::Quantity>(i);
         if (more.has(q)) sum.set(q, kept * sum[q] + more[q]);
     }
 }
 
 // The requests that certainly wait for capacity.
-double queued_in(const Quantities& q) { return std::max(0.0, q[Quantity::waiting] - q[Quantity::deferred]); }
+double queued_in(const wire::Quantities& q) {
+    return std::max(0.0, q[wire::Quantity::waiting] - q[wire::Quantity::deferred]);
+}
 
 double count_decodes(const WindowInput& in) {
-    using enum Quantity;
-    const Quantities& d = in.increase;
+    using enum wire::Quantity;
+    const wire::Quantities& d = in.increase;
     if (!in.engine.itl_at_end)
         return d[d.has(decode_tokens) ? decode_tokens : itl_count] / std::max(1.0, in.now[accept_length]);
     const bool resolved = in.now.has(mean_batch) && in.now[passes] < resolvable_windows * d[passes];
@@ -63,7 +65,7 @@ ScheduledRequests mean_scheduled(const PassTotals& t) {
 }  // namespace
 
 std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
-    using enum Quantity;
+    using enum wire::Quantity;
     counters_.repair(in);
     accumulate_counters(recent_, in.increase[requests] > 0.0 ? recent_share : 1.0, in.increase);
     accumulate_counters(in.increase, 1.0, std::exchange(carried_, {}));
@@ -109,7 +111,7 @@ std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
 // An ITL that is too long for the window has two causes. Each API server process of vLLM counts the passes of
 // its own requests, so there were fewer passes. Or it holds the whole pause of a preempted request.
 void EngineWindow::fit_into_window(const WindowInput& in, double seconds, PassTotals& t) {
-    using enum Quantity;
+    using enum wire::Quantity;
     const bool preempted = in.increase[preemptions] > 0.0;
     t.seconds = std::min({seconds, unspent_s_, preempted ? in.elapsed + quiet_s_ : HUGE_VAL});
     if (t.decodes > 0.0 && !in.engine.itl_at_end) {
@@ -127,8 +129,8 @@ void EngineWindow::fit_into_window(const WindowInput& in, double seconds, PassTo
 // A lower bound of the token limit: the mean pass of some seconds. A prompt may be counted long after its
 // first chunks, so the window with the most tokens is left out. Returns 0 between two such means.
 double EngineWindow::pass_tokens(const WindowInput& in, const PassTotals& t) {
-    using enum Quantity;
-    const Quantities& d = in.increase;
+    using enum wire::Quantity;
+    const wire::Quantities& d = in.increase;
     // vLLM counts only the passes that give some request a token.
     const bool all_counted =
         d.has(prefill_passes) || t.requests >= 2.0 * t.passes ||
@@ -146,7 +148,7 @@ double EngineWindow::pass_tokens(const WindowInput& in, const PassTotals& t) {
 
 // Deferred requests are a queue if they stay, and are more than the usual deferrals explain.
 double EngineWindow::queue(const WindowInput& in) const {
-    using enum Quantity;
+    using enum wire::Quantity;
     const double rate = quotient(in.increase[requests], in.elapsed);
     const double usual = rate * (in.prefills ? usual_deferral_s : usual_transfer_s);
     return queued_in(in.now) +
@@ -156,7 +158,7 @@ double EngineWindow::queue(const WindowInput& in) const {
 // vLLM counts no pass and no token of a long prompt until its first token, but its KV cache fills meanwhile.
 // Returns whether the window's work was read from that.
 bool EngineWindow::count_chunks(const WindowInput& in, PassTotals& t) {
-    using enum Quantity;
+    using enum wire::Quantity;
     const double growth =
         (in.now[kv_usage] - in.before[kv_usage]) * (in.kv_capacity > 0.0 ? in.kv_capacity : input_length(in));
     if (in.prefills && t.passes <= 0.0 && growth > 0.0 &&
@@ -172,15 +174,15 @@ bool EngineWindow::count_chunks(const WindowInput& in, PassTotals& t) {
 }
 
 double EngineWindow::input_length(const WindowInput& in) const {
-    using enum Quantity;
+    using enum wire::Quantity;
     const double lifetime =
         quotient(in.now[prompt_tokens], in.now[requests], in.input_length.value_or(assumed_input_length));
     return std::max(1.0, quotient(recent_[prompt_tokens], recent_[requests], lifetime));
 }
 
 PassTotals EngineWindow::count(const WindowInput& in) {
-    using enum Quantity;
-    const Quantities& d = in.increase;
+    using enum wire::Quantity;
+    const wire::Quantities& d = in.increase;
     PassTotals t;
     t.requests = d[requests];
     t.decodes = count_decodes(in);
@@ -213,50 +215,55 @@ PassTotals EngineWindow::count(const WindowInput& in) {
 // prefills.
 double EngineWindow::prefill_seconds(const WindowInput& in, const PassTotals& t) const {
     // Without streaming, older SGLang's TTFT also covers the first decode passes, which its ITL then omits.
-    const auto prefill_only = [](const Quantities& q) {
-        const double early = q.has(Quantity::request_itl_seconds)
-                                 ? 0.0
-                                 : std::max(0.0, q[Quantity::decode_tokens] - q[Quantity::itl_count]);
-        const double decoding = early * quotient(q[Quantity::itl_seconds], q[Quantity::itl_count]);
-        return std::max(0.0, q[Quantity::prefill_seconds] - q[Quantity::queue_seconds] - decoding);
+    const auto prefill_only = [](const wire::Quantities& q) {
+        const double early =
+            q.has(wire::Quantity::request_itl_seconds)
+                ? 0.0
+                : std::max(0.0, q[wire::Quantity::decode_tokens] - q[wire::Quantity::itl_count]);
+        const double decoding =
+            early * quotient(q[wire::Quantity::itl_seconds], q[wire::Quantity::itl_count]);
+        return std::max(0.0,
+                        q[wire::Quantity::prefill_seconds] - q[wire::Quantity::queue_seconds] - decoding);
     };
     if (!in.prefills) return 0.0;
-    if (recent_[Quantity::itl_count] <= 0.0 || !in.increase.has(Quantity::prefill_count))
-        return prefill_only(in.increase) * std::min(1.0, quotient(t.prompt_tokens + t.cached_tokens,
-                                                                  in.increase[Quantity::prompt_tokens], 1.0));
-    return quotient(prefill_only(recent_), recent_[Quantity::prefill_count]) *
+    if (recent_[wire::Quantity::itl_count] <= 0.0 || !in.increase.has(wire::Quantity::prefill_count))
+        return prefill_only(in.increase) *
+               std::min(1.0, quotient(t.prompt_tokens + t.cached_tokens,
+                                      in.increase[wire::Quantity::prompt_tokens], 1.0));
+    return quotient(prefill_only(recent_), recent_[wire::Quantity::prefill_count]) *
            (t.prompt_tokens + t.cached_tokens) / input_length(in);
 }
 
 // Returns 0 if the page has no time for the passes.
 double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t, bool queued) {
-    const Quantities& d = in.increase;
-    const double running = std::min(in.before[Quantity::running], in.now[Quantity::running]);
+    const wire::Quantities& d = in.increase;
+    const double running = std::min(in.before[wire::Quantity::running], in.now[wire::Quantity::running]);
     const bool continuous = queued || running >= continuous_requests || running > t.requests;
     // An ITL that is late, or the mean of all ranks, is not the pass time of this window and rank.
-    const bool own_itl = !in.engine.itl_at_end && in.now.has(Quantity::itl_count);
+    const bool own_itl = !in.engine.itl_at_end && in.now.has(wire::Quantity::itl_count);
     // Nor is one that leaves out the pass of the request's own prompt.
     const bool own_prompt_passes =
-        d[Quantity::prefill_passes] > 0.0 && !in.mixes && !d.has(Quantity::gpu_seconds);
-    if ((!own_itl || own_prompt_passes) && continuous && d[Quantity::passes] > 0.0) {
+        d[wire::Quantity::prefill_passes] > 0.0 && !in.mixes && !d.has(wire::Quantity::gpu_seconds);
+    if ((!own_itl || own_prompt_passes) && continuous && d[wire::Quantity::passes] > 0.0) {
         step_s_ = quotient(in.elapsed + quiet_s_, t.passes);
     } else {
-        step_s_ = quotient(d[Quantity::itl_seconds] * std::max(1.0, in.now[Quantity::accept_length]),
-                           d[Quantity::itl_count], step_s_);
+        step_s_ =
+            quotient(d[wire::Quantity::itl_seconds] * std::max(1.0, in.now[wire::Quantity::accept_length]),
+                     d[wire::Quantity::itl_count], step_s_);
     }
     // While some request decodes, the time between its tokens includes all prefill.
     const double decoding = step_s_ * std::min(t.passes, t.decodes);
-    if (d[Quantity::gpu_seconds] > 0.0) return std::max(decoding, d[Quantity::gpu_seconds]);
-    const bool timed = t.decodes > 0.0 ? step_s_ > 0.0 : d.has(Quantity::prefill_seconds);
+    if (d[wire::Quantity::gpu_seconds] > 0.0) return std::max(decoding, d[wire::Quantity::gpu_seconds]);
+    const bool timed = t.decodes > 0.0 ? step_s_ > 0.0 : d.has(wire::Quantity::prefill_seconds);
     if (!timed && continuous) return in.elapsed + quiet_s_;
-    if (!timed && !d.has(Quantity::decode_tokens)) return 0.0;
+    if (!timed && !d.has(wire::Quantity::decode_tokens)) return 0.0;
     if (continuous && t.decodes >= t.passes) return decoding;
     // A prompt that finds the engine busy counts for one more pass: vLLM and SGLang schedule a pass ahead,
     // and passes with prompts are the long ones.
     const bool mixed = in.prefills && t.decodes > 0.0 && !in.engine.itl_at_end;
     const double prompts = t.requests * (1.0 + (mixed ? busy_share_ : 0.0));
     const double all_passes =
-        t.passes + (own_prompt_passes && t.decodes > 0.0 ? d[Quantity::prefill_passes] : 0.0);
+        t.passes + (own_prompt_passes && t.decodes > 0.0 ? d[wire::Quantity::prefill_passes] : 0.0);
     double concurrency = std::max(1.0, quotient(t.decodes + prompts, all_passes));
     // Prefill passes with more prompts take longer, so a prompt shares its time with more than the mean. This
     // is the excess for Poisson arrivals; behind a queue, passes are all full.
@@ -264,4 +271,4 @@ double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t, bo
     return (step_s_ * t.decodes + prefill_seconds(in, t)) / concurrency;
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -1,25 +1,25 @@
-#include "wire/metrics/engine_reader.hpp"
+#include "engines/engine_reader.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 namespace {
 
 // Counters that fall twice within this time come from several servers behind one address.
 constexpr Seconds resets_apart{20.0};
 
-bool counter_fell(const Quantities& before, const Quantities& now) {
+bool counter_fell(const wire::Quantities& before, const wire::Quantities& now) {
     constexpr double rounding = 1e-12;  // the sum over a server's processes is not taken in a fixed order
-    for (std::size_t i = 0; i < counter_quantities; ++i) {
-        const auto q = static_cast<Quantity>(i);
+    for (std::size_t i = 0; i < wire::counter_quantities; ++i) {
+        const auto q = static_cast<wire::Quantity>(i);
         if (now[q] < before[q] * (1.0 - rounding)) return true;
     }
     return false;
 }
 
-bool restarted(const EnginePage& before, const EnginePage& now) {
+bool restarted(const wire::EnginePage& before, const wire::EnginePage& now) {
     return before.engine != now.engine || counter_fell(before.shared, now.shared) ||
            !std::ranges::equal(before.ranks, now.ranks, [](const auto& a, const auto& b) {
                return a.first == b.first && !counter_fell(a.second, b.second);
@@ -27,44 +27,45 @@ bool restarted(const EnginePage& before, const EnginePage& now) {
 }
 
 // Fills in the counters that `to` does not have yet.
-void add_increase(Quantities& to, const Quantities& before, const Quantities& now, double share) {
-    for (std::size_t i = 0; i < counter_quantities; ++i) {
-        const auto q = static_cast<Quantity>(i);
+void add_increase(wire::Quantities& to, const wire::Quantities& before, const wire::Quantities& now,
+                  double share) {
+    for (std::size_t i = 0; i < wire::counter_quantities; ++i) {
+        const auto q = static_cast<wire::Quantity>(i);
         if (now.has(q) && !to.has(q)) to.set(q, share * std::max(0.0, now[q] - before[q]));
     }
 }
 
 // A setting overrides the page, whose KV size is wrong for hybrid models on some versions of vLLM.
-Capabilities capabilities_on(const Quantities& q, const Capabilities& configured) {
-    const auto count = [&](Quantity which) {
+Capabilities capabilities_on(const wire::Quantities& q, const Capabilities& configured) {
+    const auto count = [&](wire::Quantity which) {
         constexpr double largest = 1e12;
         return q[which] >= 1.0 && q[which] <= largest ? std::optional{static_cast<std::int64_t>(q[which])}
                                                       : std::nullopt;
     };
     Capabilities c;
-    if (!configured.max_kv_tokens) c.max_kv_tokens = count(Quantity::kv_capacity);
-    if (!configured.context_length) c.context_length = count(Quantity::context_length);
-    if (!configured.max_num_seqs) c.max_num_seqs = count(Quantity::max_sequences);
-    if (!configured.max_num_batched_tokens) c.max_num_batched_tokens = count(Quantity::max_pass_tokens);
+    if (!configured.max_kv_tokens) c.max_kv_tokens = count(wire::Quantity::kv_capacity);
+    if (!configured.context_length) c.context_length = count(wire::Quantity::context_length);
+    if (!configured.max_num_seqs) c.max_num_seqs = count(wire::Quantity::max_sequences);
+    if (!configured.max_num_batched_tokens) c.max_num_batched_tokens = count(wire::Quantity::max_pass_tokens);
     return c;
 }
 
-std::vector<std::string> notices_for(const EnginePage& page, const EngineScrape& scrape,
+std::vector<std::string> notices_for(const wire::EnginePage& page, const EngineScrape& scrape,
                                      const EngineReaderOptions& options) {
-    const Quantities& q = page.ranks.begin()->second;
+    const wire::Quantities& q = page.ranks.begin()->second;
     const Capabilities& configured = options.capabilities[scrape.role];
     const std::string setting = "set capabilities." + std::string{to_string(scrape.role)} + ".";
     std::vector<std::string> notices;
     const auto lacks = [&](const char* what, const std::string& remedy) {
         notices.push_back(std::string{page.engine->name} + " metrics do not include " + what + "; " + remedy);
     };
-    if (q.has(Quantity::kv_usage) && !scrape.capabilities.max_kv_tokens && !configured.max_kv_tokens)
+    if (q.has(wire::Quantity::kv_usage) && !scrape.capabilities.max_kv_tokens && !configured.max_kv_tokens)
         lacks("the KV cache size", setting + "max_kv_tokens");
     if (page.engine->itl_at_end && !options.input_length)
         lacks("a request count, so the request rate is a lower bound",
               "set scrape.input_length to the mean number of computed prompt tokens");
     if (page.engine->prefix == "sglang" && (options.aggregated || scrape.role == Role::prefill) &&
-        !q.has(Quantity::gpu_seconds))
+        !q.has(wire::Quantity::gpu_seconds))
         lacks("the time of prefill passes", "start the engine with SGLANG_ENABLE_METRICS_DEVICE_TIMER=1");
     return notices;
 }
@@ -72,9 +73,11 @@ std::vector<std::string> notices_for(const EnginePage& page, const EngineScrape&
 }  // namespace
 
 // No gauge shows that vLLM is paused, but its HTTP server counts the calls. A first token ends any doubt.
-void EngineReader::follow_pauses(const EnginePage& page, bool first) {
-    using enum Quantity;
-    const auto rose = [&](Quantity q) { return page.total(q).value_or(0.0) > last_.total(q).value_or(0.0); };
+void EngineReader::follow_pauses(const wire::EnginePage& page, bool first) {
+    using enum wire::Quantity;
+    const auto rose = [&](wire::Quantity q) {
+        return page.total(q).value_or(0.0) > last_.total(q).value_or(0.0);
+    };
     if (first) {
         paused_ = page.shared[pauses] > page.shared[resumes] && page.total(running) == 0.0;
     } else {
@@ -82,7 +85,7 @@ void EngineReader::follow_pauses(const EnginePage& page, bool first) {
     }
 }
 
-void EngineReader::add_reports(const EnginePage& page, Seconds at, EngineScrape& out) {
+void EngineReader::add_reports(const wire::EnginePage& page, Seconds at, EngineScrape& out) {
     out.outcome = outcomes_.read(last_, page, out.role);
     for (const auto& [rank, now] : page.ranks) {
         const auto kv_capacity = out.capabilities.max_kv_tokens.value_or(
@@ -99,7 +102,7 @@ void EngineReader::add_reports(const EnginePage& page, Seconds at, EngineScrape&
         add_increase(in.increase, in.before, now, 1.0);
         add_increase(in.increase, last_.shared, page.shared, 1.0 / static_cast<double>(page.ranks.size()));
         // A prefill engine of SGLang counts each first token as ITL.
-        if (out.role == Role::prefill) in.increase.set(Quantity::itl_count, 0.0);
+        if (out.role == Role::prefill) in.increase.set(wire::Quantity::itl_count, 0.0);
         std::optional<WindowWork> work = windows_[rank].advance(in);
         if (windows_[rank].rounded()) {
             out.outcome->itl.reset();
@@ -116,7 +119,7 @@ void EngineReader::add_reports(const EnginePage& page, Seconds at, EngineScrape&
 }
 
 Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
-    Result<EnginePage> page = parse_engine_page(text);
+    Result<wire::EnginePage> page = wire::parse_engine_page(text);
     if (!page) return tl::unexpected{page.error()};
     if (page->role && (options_.aggregated || (options_.role && options_.role != page->role)))
         return failure("the engine reports the role " + std::string{to_string(page->role.value_or(Role{}))} +
@@ -131,7 +134,7 @@ Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
     out.notices = notices_for(*page, out, options_);
     out.reset = pages_ > 0 && restarted(last_, *page);
     follow_pauses(*page, pages_ == 0 || out.reset);
-    out.asleep = paused_ || page->total(Quantity::awake) == 0.0;
+    out.asleep = paused_ || page->total(wire::Quantity::awake) == 0.0;
     if (out.asleep) windows_.clear();  // a pause is no long pass
     if (out.reset) {
         if (reset_at_ > at - resets_apart) unstable_until_ = at + resets_apart;
@@ -156,4 +159,4 @@ Result<EngineScrape> EngineReader::read(std::string_view text, Seconds at) {
     return out;
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -11,7 +11,7 @@
 
 #include "wire/trace/prompt_blocks.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 // A cache that evicts the least recently used block. When it has too many blocks, it follows only a sample of
 // their keys, and counts each for several. Misses are then within about 1%.
@@ -64,7 +64,7 @@ struct ReuseRates {
 class PrefixReuse {
 public:
     // Call for every request, also for one without hashes.
-    void add(const PromptBlocks&, double prompt_tokens);
+    void add(const wire::PromptBlocks&, double prompt_tokens);
     // Empty if no request had hashes.
     [[nodiscard]] std::optional<ReuseRates> rates() const;
 
@@ -77,4 +77,4 @@ private:
     std::map<double, double> tokens_by_block_size_;  // of the first few sizes
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

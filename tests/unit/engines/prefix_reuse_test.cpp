@@ -1,10 +1,11 @@
-#include "wire/trace/prefix_reuse.hpp"
+#include "engines/prefix_reuse.hpp"
 
 #include <doctest/doctest.h>
 
 #include <cmath>
 #include <string>
 
+using namespace dynaplan::engines;
 using namespace dynaplan::wire;
 
 namespace {

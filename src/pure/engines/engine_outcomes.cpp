@@ -1,12 +1,12 @@
-#include "wire/metrics/engine_outcomes.hpp"
+#include "engines/engine_outcomes.hpp"
 
 #include <algorithm>
 #include <cmath>
 #include <utility>
 
-#include "wire/metrics/engine_counters.hpp"
+#include "engines/engine_counters.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 namespace {
 
@@ -38,7 +38,8 @@ LatencyCounts counts_without_buckets(double count, double seconds) {
     return {{{HUGE_VAL, count}}, 1e3 * seconds, true};
 }
 
-LatencyCounts counts_in_buckets(const PageBuckets& before, const PageBuckets& now, double seconds) {
+LatencyCounts counts_in_buckets(const wire::PageBuckets& before, const wire::PageBuckets& now,
+                                double seconds) {
     LatencyCounts out{{}, 1e3 * seconds};
     double below = 0.0;
     for (const auto& [bound, up_to] : now) {
@@ -84,9 +85,9 @@ std::optional<LatencyHistogram> histogram_from(const std::optional<LatencyCounts
     return out;
 }
 
-double level(const EnginePage& page, Quantity q) { return page.total(q).value_or(0.0); }
+double level(const wire::EnginePage& page, wire::Quantity q) { return page.total(q).value_or(0.0); }
 
-double increase_between(const EnginePage& before, const EnginePage& now, Quantity q) {
+double increase_between(const wire::EnginePage& before, const wire::EnginePage& now, wire::Quantity q) {
     return std::max(0.0, level(now, q) - level(before, q));
 }
 
@@ -94,9 +95,10 @@ double increase_between(const EnginePage& before, const EnginePage& now, Quantit
 
 // Without streaming, older SGLang's TTFT covers the first decode passes too, which its ITL then omits. Where
 // a label tells such requests apart, the streamed ones stand for them.
-std::optional<LatencyCounts> OutcomeReader::first_tokens(const EnginePage& before, const EnginePage& now) {
-    using enum Quantity;
-    const auto increase = [&](Quantity q) { return increase_between(before, now, q); };
+std::optional<LatencyCounts> OutcomeReader::first_tokens(const wire::EnginePage& before,
+                                                         const wire::EnginePage& now) {
+    using enum wire::Quantity;
+    const auto increase = [&](wire::Quantity q) { return increase_between(before, now, q); };
     const double streamed = std::max(0.0, increase(requests) - increase(unstreamed));
     if (increase(requests) > 0.0) {
         requests_ = requests_kept * requests_ + increase(requests);
@@ -117,9 +119,9 @@ std::optional<LatencyCounts> OutcomeReader::first_tokens(const EnginePage& befor
     return counts;
 }
 
-EngineOutcome OutcomeReader::read(const EnginePage& before, const EnginePage& now, Role role) {
-    using enum Quantity;
-    const auto increase = [&](Quantity q) { return increase_between(before, now, q); };
+EngineOutcome OutcomeReader::read(const wire::EnginePage& before, const wire::EnginePage& now, Role role) {
+    using enum wire::Quantity;
+    const auto increase = [&](wire::Quantity q) { return increase_between(before, now, q); };
     EngineOutcome out;
     if (role != Role::prefill || !now.engine->decode_has_ttft) out.ttft = first_tokens(before, now);
     const Departures left = out.ttft && role == Role::decode
@@ -231,4 +233,4 @@ std::vector<EventBody> FleetOutcomes::close(Seconds now) {
     return events;
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -6,14 +6,14 @@
 
 #include "wire/metrics/engine_page.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 // Two successive pages of one data-parallel rank.
 struct WindowInput {
-    const EngineTraits& engine;
-    const Quantities& before;
-    const Quantities& now;
-    Quantities increase;  // of the counters, with the rank's share of the shared ones
+    const wire::EngineTraits& engine;
+    const wire::Quantities& before;
+    const wire::Quantities& now;
+    wire::Quantities increase;  // of the counters, with the rank's share of the shared ones
     double elapsed = 0.0;
     bool prefills = true;  // false: prompts are computed by another role
     bool decodes = true;
@@ -22,7 +22,7 @@ struct WindowInput {
     bool mixes = false;  // its prefill passes decode too, and are included in `passes`
 
     [[nodiscard]] double mean_running() const {
-        return std::max(1.0, (before[Quantity::running] + now[Quantity::running]) / 2.0);
+        return std::max(1.0, (before[wire::Quantity::running] + now[wire::Quantity::running]) / 2.0);
     }
 };
 
@@ -40,9 +40,9 @@ public:
 private:
     void smooth(WindowInput&);
 
-    std::optional<Quantities> anchor_;  // the page from which the next `span_` is measured
-    Quantities span_;                   // increases over enough steps to be precise
-    double unconfirmed_ = 0.0;          // passes that were assumed since the counter last moved
+    std::optional<wire::Quantities> anchor_;  // the page from which the next `span_` is measured
+    wire::Quantities span_;                   // increases over enough steps to be precise
+    double unconfirmed_ = 0.0;                // passes that were assumed since the counter last moved
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -1,8 +1,8 @@
-#include "wire/metrics/engine_counters.hpp"
+#include "engines/engine_counters.hpp"
 
 #include <cmath>
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 namespace {
 
@@ -13,8 +13,8 @@ constexpr double least_decode_share = 0.1;  // of a busy window; the prefill tim
 
 // SGLang's /health computes one token, which only the scheduler counts.
 void drop_probes(WindowInput& in) {
-    using enum Quantity;
-    Quantities& d = in.increase;
+    using enum wire::Quantity;
+    wire::Quantities& d = in.increase;
     if (d[admitted] <= 0.0 || !in.now.has(computed_tokens) || in.now[running] > d[admitted] ||
         std::max(d[prompt_tokens], d[decode_tokens]) > d[admitted])
         return;
@@ -26,11 +26,11 @@ void drop_probes(WindowInput& in) {
 // With mixed chunks, SGLang counts a pass with a prompt as prefill alone, and omits its decoded tokens. They
 // still have an ITL.
 void count_mixed_passes(WindowInput& in) {
-    using enum Quantity;
+    using enum wire::Quantity;
     constexpr double omitted_factor = 1.02;  // otherwise, the scheduler counts more tokens than clients get
     const double tokens = in.now[decode_tokens];
     if (!in.now.has(decode_tokens) || in.now[itl_count] <= omitted_factor * tokens + in.now[running]) return;
-    Quantities& d = in.increase;
+    wire::Quantities& d = in.increase;
     in.mixes = true;
     d.set(passes, d[passes] + d[prefill_passes]);
     d.set(decode_tokens, d[itl_count]);
@@ -38,7 +38,7 @@ void count_mixed_passes(WindowInput& in) {
 
 // For an engine without a request counter. Without a configured length, this is a lower bound.
 double estimate_requests(const WindowInput& in) {
-    using enum Quantity;
+    using enum wire::Quantity;
     const double tokens = in.increase[prompt_tokens];
     if (in.input_length || tokens <= 0.0) return quotient(tokens, in.input_length.value_or(0.0));
     const double finished = std::ceil(quotient(in.increase[itl_count], in.now[longest_context]));
@@ -49,8 +49,8 @@ double estimate_requests(const WindowInput& in) {
 // For an engine that shows the time of its last pass, and counts tokens when their request ends. Its gauges
 // keep the values of the last pass while it is idle.
 void count_from_pass_time(WindowInput& in) {
-    using enum Quantity;
-    Quantities& d = in.increase;
+    using enum wire::Quantity;
+    wire::Quantities& d = in.increase;
     // A prefill engine ends a request at once, and only then counts its time.
     if (!in.decodes) return d.set(computed_tokens, std::max(0.0, d[prompt_tokens] - d[cached_tokens]));
     const double hits = std::min(1.0, quotient(in.now[cached_tokens], in.now[prompt_tokens]));
@@ -72,7 +72,7 @@ void count_from_pass_time(WindowInput& in) {
 }  // namespace
 
 void EngineCounters::repair(WindowInput& in) {
-    using enum Quantity;
+    using enum wire::Quantity;
     drop_probes(in);
     count_mixed_passes(in);
     if (!in.now.has(requests) && in.now.has(admitted)) in.increase.set(requests, in.increase[admitted]);
@@ -83,8 +83,8 @@ void EngineCounters::repair(WindowInput& in) {
 
 // The running requests show the work of a window. The counters give its proportions, over a longer time.
 void EngineCounters::smooth(WindowInput& in) {
-    using enum Quantity;
-    Quantities& d = in.increase;
+    using enum wire::Quantity;
+    wire::Quantities& d = in.increase;
     const double step =
         std::pow(10.0, std::floor(std::log10(std::max(1.0, in.now[passes]))) + 1.0 - in.engine.digits);
     if (!anchor_) {
@@ -97,18 +97,18 @@ void EngineCounters::smooth(WindowInput& in) {
                          in.now[itl_count] > (*anchor_)[itl_count];
     if (d[passes] > 0.0) unconfirmed_ = 0.0;
     if (precise) {
-        for (std::size_t i = 0; i < counter_quantities; ++i) {
-            const auto q = static_cast<Quantity>(i);
+        for (std::size_t i = 0; i < wire::counter_quantities; ++i) {
+            const auto q = static_cast<wire::Quantity>(i);
             span_.set(q, in.now[q] - (*anchor_)[q]);
         }
         anchor_ = in.now;
     }
     const double decoding = in.elapsed * (in.before[running] + in.now[running]) / 2.0;
     const double share = unconfirmed_ < overdue_steps * step ? quotient(decoding, span_[itl_seconds]) : 0.0;
-    for (const Quantity q : {itl_count, itl_seconds, prompt_tokens, prefill_seconds})
+    for (const wire::Quantity q : {itl_count, itl_seconds, prompt_tokens, prefill_seconds})
         d.set(q, share * span_[q]);
     d.set(passes, d[itl_count] / in.mean_running());
     unconfirmed_ += d[passes];
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -9,7 +9,7 @@
 #include "core/evidence.hpp"
 #include "core/role.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 // Sums over the engines of a role. Rates are per second.
 struct EngineStep {
@@ -53,4 +53,4 @@ struct EngineHistory {
     std::vector<std::string> warnings{};  // each says how the data may mislead
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

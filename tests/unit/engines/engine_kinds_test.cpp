@@ -5,7 +5,7 @@
 #include <cstdio>
 #include <functional>
 
-#include "wire/metrics/engine_reader.hpp"
+#include "engines/engine_reader.hpp"
 
 using namespace dynaplan;
 
@@ -18,7 +18,7 @@ using PageAt = std::function<PageValues(double seconds)>;
 struct Scraped {
     PassTotals sum;
     double silent = 0.0;  // windows without a report
-    wire::EngineScrape last;
+    engines::EngineScrape last;
     std::vector<LatencyObserved> latencies;
     double rejected = 0.0;
 
@@ -38,9 +38,9 @@ std::string page_text(const std::string& prefix, const PageValues& values, int d
 }
 
 Scraped scrape_for(int seconds, const std::string& prefix, const PageAt& page_at,
-                   wire::EngineReaderOptions options = {"w"}) {
-    wire::EngineReader reader{std::move(options)};
-    wire::FleetOutcomes outcomes;
+                   engines::EngineReaderOptions options = {"w"}) {
+    engines::EngineReader reader{std::move(options)};
+    engines::FleetOutcomes outcomes;
     Scraped out;
     for (int s = 0; s <= seconds; ++s) {
         auto scrape = reader.read(page_text(prefix, page_at(s), prefix == "llamacpp:" ? 6 : 15), Seconds{s});
@@ -128,7 +128,8 @@ TEST_CASE("engine kinds: a long prompt counts once and in full, while the KV cac
         };
     };
     for (const bool aggregated : {false, true}) {
-        const wire::EngineReaderOptions options{"w", aggregated ? Role::decode : Role::prefill, aggregated};
+        const engines::EngineReaderOptions options{"w", aggregated ? Role::decode : Role::prefill,
+                                                   aggregated};
         const Scraped all = scrape_for(120, "vllm:", prompts(true), options);
         CHECK(all.silent <= 3.0);
         CHECK(all.sum.requests == 3.0);
@@ -197,7 +198,7 @@ TEST_CASE("engine kinds: llama.cpp's load stays known when its counters are roun
                     {"prompt_tokens_total", 900 * s},  {"tokens_predicted_seconds_total", 5 * s},
                     {"prompt_seconds_total", 0.05 * s}};
         };
-        const wire::EngineReaderOptions options{.worker_id = "w", .input_length = 300.0};
+        const engines::EngineReaderOptions options{.worker_id = "w", .input_length = 300.0};
         const Scraped all = scrape_for(1000, "llamacpp:", page, options);
         INFO(days, " days");
         CHECK(all.silent == 0.0);
@@ -225,7 +226,7 @@ TEST_CASE("engine kinds: NIM's page has no prefix, and gives the batch limit") {
     CHECK((all.sum.passes == 100.0 && all.sum.requests == 8.0));
     const std::string mixed =
         page_text("vllm:", busy_vllm(1)) + "num_request_max 64\nnum_requests_running 3\n";
-    const auto scrape = wire::EngineReader{{"w"}}.read(mixed, {});
+    const auto scrape = engines::EngineReader{{"w"}}.read(mixed, {});
     CHECK((scrape && scrape->engine == "vLLM"));
 }
 
@@ -252,7 +253,7 @@ TEST_CASE(
          {std::pair{"trtllm_request_success_total 3\n", "enable_iter_perf_stats"},
           {"trtllm_request_success_total 3\n", "trtllm_num_generation_requests; use TensorRT-LLM 1.3.0rc12"},
           {R"([{"iter":1}])", "/prometheus/metrics"}}) {
-        const auto scrape = wire::EngineReader{{"w"}}.read(text, {});
+        const auto scrape = engines::EngineReader{{"w"}}.read(text, {});
         CHECK((!scrape && scrape.error().message.find(remedy) != std::string::npos));
     }
 }
@@ -276,10 +277,10 @@ TEST_CASE("engine outcomes: the TTFT histogram gives each window's buckets, or e
 }
 
 TEST_CASE("engine outcomes: the TTFT of two roles adds up") {
-    wire::FleetOutcomes outcomes;
-    CHECK(outcomes.add("p", Role::prefill, {wire::LatencyCounts{{{250.0, 2.0}}, 400.0}, {}, 1.0, {}}, {})
+    engines::FleetOutcomes outcomes;
+    CHECK(outcomes.add("p", Role::prefill, {engines::LatencyCounts{{{250.0, 2.0}}, 400.0}, {}, 1.0, {}}, {})
               .empty());
-    CHECK(outcomes.add("d", Role::decode, {wire::LatencyCounts{{{100.0, 3.0}}, 150.0}, {}, 5.0, {}}, {})
+    CHECK(outcomes.add("d", Role::decode, {engines::LatencyCounts{{{100.0, 3.0}}, 150.0}, {}, 5.0, {}}, {})
               .empty());
     const auto latency = std::get<LatencyObserved>(outcomes.add("p", Role::prefill, {}, Seconds{1.0}).at(0));
     CHECK(latency.ttft == LatencyHistogram{{300.0}, {2.0}, 500.0});
@@ -287,10 +288,10 @@ TEST_CASE("engine outcomes: the TTFT of two roles adds up") {
 }
 
 TEST_CASE("engine outcomes: a queue that comes into view or leaves it is announced") {
-    wire::FleetOutcomes outcomes;
+    engines::FleetOutcomes outcomes;
     // Returns the net change that is announced.
     const auto scrape = [&outcomes](int at, const char* engine, double before, double now) {
-        wire::EngineOutcome outcome{wire::LatencyCounts{}, {}, now, {}};
+        engines::EngineOutcome outcome{engines::LatencyCounts{}, {}, now, {}};
         outcome.pending_before = before;
         const std::vector<EventBody> events = outcomes.add(engine, Role::decode, outcome, Seconds{at});
         if (events.size() < 2) return 0.0;
@@ -338,12 +339,13 @@ TEST_CASE("engine outcomes: server errors are rejections only if they come while
 
 TEST_CASE("engine outcomes: scrapes that are far apart give the right rate of rejections") {
     for (const int engines : {1, 15}) {
-        wire::FleetOutcomes outcomes;
+        engines::FleetOutcomes outcomes;
         double rejected = 0.0;
         Seconds covered{0.0};
         for (int s = 0; s <= 300; ++s) {
             if (s % 15 >= engines) continue;
-            const wire::EngineOutcome outcome{{}, {}, {}, s % 15 == 0 ? std::optional{30.0} : std::nullopt};
+            const engines::EngineOutcome outcome{
+                {}, {}, {}, s % 15 == 0 ? std::optional{30.0} : std::nullopt};
             for (const EventBody& event :
                  outcomes.add(std::to_string(s % 15), Role::decode, outcome, Seconds{s})) {
                 rejected += std::get<UnservedObserved>(event).rejected.value_or(0.0);

@@ -2,9 +2,9 @@
 // while each of them attends to all of it.
 #pragma once
 
-#include "wire/metrics/engine_counters.hpp"
+#include "engines/engine_counters.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 // Means over the recent requests, in tokens.
 struct MeanLengths {
@@ -28,4 +28,4 @@ private:
     double others_ = 0.0;  // and the running requests less one
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -6,7 +6,7 @@
 
 #include "wire/metrics/engine_page.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 // Between two pages.
 struct Departures {
@@ -20,13 +20,13 @@ class EngineDepartures {
 public:
     // `first_tokens` has the TTFTs between the pages, by their upper bound. Those that no client got move to
     // an infinite one.
-    Departures mark(const EnginePage& before, const EnginePage& now, std::map<double, double>& first_tokens,
-                    double sum_ms);
+    Departures mark(const wire::EnginePage& before, const wire::EnginePage& now,
+                    std::map<double, double>& first_tokens, double sum_ms);
 
 private:
-    [[nodiscard]] double count_refused(const EnginePage& before, const EnginePage& now);
+    [[nodiscard]] double count_refused(const wire::EnginePage& before, const wire::EnginePage& now);
     // Of the recent first tokens.
-    [[nodiscard]] double unheard(const EnginePage& before, const EnginePage& now);
+    [[nodiscard]] double unheard(const wire::EnginePage& before, const wire::EnginePage& now);
     // Mean tokens of a request that was aborted, and of one that ran to its end.
     [[nodiscard]] double aborted_output() const;
     [[nodiscard]] double output() const;
@@ -47,4 +47,4 @@ private:
     Outputs aborted_;  // of the scrapes in which no request completed
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "core/event.hpp"
-#include "wire/metrics/engine_departures.hpp"
-#include "wire/metrics/engine_losses.hpp"
+#include "engines/engine_departures.hpp"
+#include "engines/engine_losses.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 // Observations by their upper bound in ms. Engines with different bounds can be added up.
 struct LatencyCounts {
@@ -37,7 +37,7 @@ struct EngineOutcome {
 
 class OutcomeReader {
 public:
-    [[nodiscard]] EngineOutcome read(const EnginePage& before, const EnginePage& now, Role);
+    [[nodiscard]] EngineOutcome read(const wire::EnginePage& before, const wire::EnginePage& now, Role);
     // The engine's counters have started again.
     void reset() {
         losses_ = {};
@@ -46,7 +46,8 @@ public:
     }
 
 private:
-    [[nodiscard]] std::optional<LatencyCounts> first_tokens(const EnginePage& before, const EnginePage& now);
+    [[nodiscard]] std::optional<LatencyCounts> first_tokens(const wire::EnginePage& before,
+                                                            const wire::EnginePage& now);
     [[nodiscard]] double rejections(double errors, double held);
 
     struct Errors {  // decayed sums
@@ -90,4 +91,4 @@ private:
     double decode_ttft_ms_ = 0.0;  // the latest mean
 };
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

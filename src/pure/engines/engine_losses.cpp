@@ -1,32 +1,33 @@
-#include "wire/metrics/engine_losses.hpp"
+#include "engines/engine_losses.hpp"
 
 #include <algorithm>
 #include <cmath>
 #include <utility>
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 namespace {
 
 constexpr double closing_streams = 2.0;    // have had their last token, and are not counted as answers yet
 constexpr double other_connections = 4.0;  // of probes and scrapers, which come and go
 
-double level_of(const EnginePage& page, Quantity q) { return page.total(q).value_or(0.0); }
+double level_of(const wire::EnginePage& page, wire::Quantity q) { return page.total(q).value_or(0.0); }
 
 // Each request adds 1 when it ends, and takes 1 away with its first token.
-double answer_balance(const EnginePage& page) {
-    return level_of(page, Quantity::answers) - level_of(page, Quantity::requests);
+double answer_balance(const wire::EnginePage& page) {
+    return level_of(page, wire::Quantity::answers) - level_of(page, wire::Quantity::requests);
 }
 
 // The balance once the requests in progress have ended, if each of them has had its first token.
-double highest_balance(const EnginePage& page) {
-    const double held = level_of(page, Quantity::running) + level_of(page, Quantity::waiting);
-    return answer_balance(page) + std::max(held, page.shared[Quantity::open_requests]) + closing_streams;
+double highest_balance(const wire::EnginePage& page) {
+    const double held = level_of(page, wire::Quantity::running) + level_of(page, wire::Quantity::waiting);
+    return answer_balance(page) + std::max(held, page.shared[wire::Quantity::open_requests]) +
+           closing_streams;
 }
 
 // The same if only those that surely decode have had it.
-double lowest_balance(const EnginePage& before, const EnginePage& now) {
-    using enum Quantity;
+double lowest_balance(const wire::EnginePage& before, const wire::EnginePage& now) {
+    using enum wire::Quantity;
     const double batch = level_of(now, running);
     const double decoding = (level_of(now, itl_count) - level_of(before, itl_count)) /
                             std::max(1.0, level_of(now, passes) - level_of(before, passes));
@@ -41,8 +42,9 @@ double lowest_balance(const EnginePage& before, const EnginePage& now) {
 // A page only bounds the balance, because it does not say how many requests have had their first token. Only
 // a rise of the lower bound is a loss. Requests with several prompts or samples lower the balance, and so can
 // hide losses, but never feign them.
-std::optional<double> EngineLosses::count(const EnginePage& before, const EnginePage& now, double left) {
-    using enum Quantity;
+std::optional<double> EngineLosses::count(const wire::EnginePage& before, const wire::EnginePage& now,
+                                          double left) {
+    using enum wire::Quantity;
     const double stuck = count_stuck(before, now);
     if (!now.total(answers) && !now.shared.has(open_files)) return std::nullopt;
     // One page can fall between a pass and the answers that it ends, so two must agree.
@@ -56,13 +58,13 @@ std::optional<double> EngineLosses::count(const EnginePage& before, const Engine
 }
 
 // A sleeping engine leaves its requests unanswered and uncounted, but each of them keeps a connection open.
-double EngineLosses::count_stuck(const EnginePage& before, const EnginePage& now) {
-    using enum Quantity;
+double EngineLosses::count_stuck(const wire::EnginePage& before, const wire::EnginePage& now) {
+    using enum wire::Quantity;
     if (now.total(awake) != 0.0 || !now.shared.has(open_files)) {
         files_.reset();
         return 0.0;
     }
-    const auto arrived = [](const EnginePage& page) {
+    const auto arrived = [](const wire::EnginePage& page) {
         return level_of(page, answers) + page.shared[open_files];
     };
     const double last = files_.value_or(std::max(arrived(before), arrived(now)) + other_connections);
@@ -70,4 +72,4 @@ double EngineLosses::count_stuck(const EnginePage& before, const EnginePage& now
     return *files_ - last;
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

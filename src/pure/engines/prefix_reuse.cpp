@@ -1,10 +1,10 @@
-#include "wire/trace/prefix_reuse.hpp"
+#include "engines/prefix_reuse.hpp"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 namespace {
 
@@ -47,7 +47,7 @@ SampledCache::Place SampledCache::erase(Place block) {
     return blocks_.erase(block);
 }
 
-void PrefixReuse::add(const PromptBlocks& prompt, double prompt_tokens) {
+void PrefixReuse::add(const wire::PromptBlocks& prompt, double prompt_tokens) {
     constexpr std::size_t block_sizes_max = 64;
     tokens_ += prompt_tokens;
     if (prompt.prefixes.empty()) return;
@@ -84,4 +84,4 @@ std::optional<ReuseRates> PrefixReuse::rates() const {
                       .block_tokens = usual->first};
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -1,11 +1,11 @@
-#include "wire/metrics/engine_departures.hpp"
+#include "engines/engine_departures.hpp"
 
 #include <algorithm>
 #include <cmath>
 
-#include "wire/metrics/engine_counters.hpp"
+#include "engines/engine_counters.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::engines {
 
 namespace {
 
@@ -18,7 +18,7 @@ constexpr double least_queued_share = 0.3;  // of the scrapes; a healthy engine 
 constexpr std::size_t most_bounds = 250;
 constexpr double usual_aborted_output = 2.0;  // tokens; a pass is scheduled ahead
 
-double change_between(const EnginePage& before, const EnginePage& now, Quantity q) {
+double change_between(const wire::EnginePage& before, const wire::EnginePage& now, wire::Quantity q) {
     return now.total(q).value_or(0.0) - before.total(q).value_or(0.0);
 }
 
@@ -34,18 +34,18 @@ double EngineDepartures::output() const {
 }
 
 // A refusal without an abort is an invalid request, and an abort without a refusal is a stopped stream.
-double EngineDepartures::count_refused(const EnginePage& before, const EnginePage& now) {
-    aborts_ = departures_kept * aborts_ + change_between(before, now, Quantity::aborts);
+double EngineDepartures::count_refused(const wire::EnginePage& before, const wire::EnginePage& now) {
+    aborts_ = departures_kept * aborts_ + change_between(before, now, wire::Quantity::aborts);
     const double count =
-        std::clamp(change_between(before, now, Quantity::refusals), 0.0, std::max(0.0, aborts_));
+        std::clamp(change_between(before, now, wire::Quantity::refusals), 0.0, std::max(0.0, aborts_));
     aborts_ -= count;
     refused_ = departures_kept * refused_ + count;
     return count;
 }
 
-double EngineDepartures::unheard(const EnginePage& before, const EnginePage& now) {
-    using enum Quantity;
-    const auto change = [&](Quantity q) { return change_between(before, now, q); };
+double EngineDepartures::unheard(const wire::EnginePage& before, const wire::EnginePage& now) {
+    using enum wire::Quantity;
+    const auto change = [&](wire::Quantity q) { return change_between(before, now, q); };
     const auto add_ended = [&](Outputs& sum, double kept) {
         sum = {kept * sum.requests + change(ended), kept * sum.tokens + change(ended_tokens)};
     };
@@ -70,16 +70,16 @@ double EngineDepartures::unheard(const EnginePage& before, const EnginePage& now
 }
 
 // The clients that left are those that waited longest.
-Departures EngineDepartures::mark(const EnginePage& before, const EnginePage& now,
+Departures EngineDepartures::mark(const wire::EnginePage& before, const wire::EnginePage& now,
                                   std::map<double, double>& first_tokens, double sum_ms) {
-    if (!before.total(Quantity::ended_tokens) || !now.total(Quantity::ended_tokens)) return {};
+    if (!before.total(wire::Quantity::ended_tokens) || !now.total(wire::Quantity::ended_tokens)) return {};
     if (first_tokens_.size() > most_bounds) first_tokens_.clear();
     for (auto& entry : first_tokens_) entry.second *= departures_kept;
     for (const auto& [bound, count] : first_tokens) first_tokens_[bound] += count;
     const double refused = count_refused(before, now);
     double left = unheard(before, now);
     // Clients that had no queue to wait in have stopped their streams by choice.
-    const double queued = now.total(Quantity::waiting) > 0.0 ? 1.0 : 0.0;
+    const double queued = now.total(wire::Quantity::waiting) > 0.0 ? 1.0 : 0.0;
     queued_share_ += (1.0 - departures_kept) * (queued - queued_share_);
     if (queued_share_ < least_queued_share) return {};
     double moved = 0.0;
@@ -107,4 +107,4 @@ Departures EngineDepartures::mark(const EnginePage& before, const EnginePage& no
             std::max(sum_ms * moved / (moved + served), std::min(sum_ms - served_ms, moved_most_ms))};
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::engines

@@ -1,4 +1,4 @@
-#include "wire/metrics/engine_reader.hpp"
+#include "engines/engine_reader.hpp"
 
 #include <doctest/doctest.h>
 
@@ -70,9 +70,9 @@ std::string renamed(std::string text, const std::string& from, const std::string
 
 // Reads one page per second.
 struct EachSecond {
-    wire::EngineReader reader{{"w"}};
+    engines::EngineReader reader{{"w"}};
     Seconds now{0.0};
-    wire::EngineScrape operator()(const std::string& page) {
+    engines::EngineScrape operator()(const std::string& page) {
         auto scrape = reader.read(page, now += Seconds{1.0});
         if (!scrape) FAIL(scrape.error().message);
         return std::move(*scrape);
@@ -93,7 +93,7 @@ TEST_CASE("engine reader: old and new vLLM names give the same totals, mean pass
                                    {"by_source", "other"},
                                    {"engine=", "model_name="}}) {
         EachSecond read;
-        const wire::EngineScrape first = read(renamed(vllm_page(7), from, to));
+        const engines::EngineScrape first = read(renamed(vllm_page(7), from, to));
         CHECK(first.reports.empty());
         CHECK(first.capabilities.max_kv_tokens == 80'000);
         const FpmArrived report = read(renamed(vllm_page(8, 10, 3), from, to)).reports.at(0);
@@ -107,7 +107,7 @@ TEST_CASE("engine reader: old and new vLLM names give the same totals, mean pass
 TEST_CASE("engine reader: vLLM ranks report separately and share the KV blocks") {
     EachSecond read;
     read(vllm_page(1) + vllm_page(1, 0, 0, 1));
-    const wire::EngineScrape scrape = read(vllm_page(2) + vllm_page(1, 0, 0, 1));
+    const engines::EngineScrape scrape = read(vllm_page(2) + vllm_page(1, 0, 0, 1));
     CHECK(scrape.capabilities.max_kv_tokens == 40'000);
     CHECK_FALSE(is_idle_heartbeat(scrape.reports.at(0).fpm.pass));
     CHECK(is_idle_heartbeat(scrape.reports.at(1).fpm.pass));
@@ -118,7 +118,7 @@ TEST_CASE("engine reader: SGLang counts one tensor rank per engine, from counter
                                               R"(dp_rank="1",tp_rank="2")", R"(dp_rank="1",tp_rank="3")"};
     EachSecond read;
     read(sglang_page(0, schedulers, 2));
-    const wire::EngineScrape scrape = read(sglang_page(1, schedulers, 2));
+    const engines::EngineScrape scrape = read(sglang_page(1, schedulers, 2));
     CHECK(scrape.reports.size() == 2);
     for (const FpmArrived& report : scrape.reports) CHECK(report.totals == one_second);
 }
@@ -134,8 +134,8 @@ TEST_CASE("engine reader: SGLang's gauges may lag for half a minute before the l
 
 TEST_CASE("engine reader: the role on a page is used, and must agree with the configuration") {
     const std::string page = sglang_page(1, {R"(engine_type="prefill")"});
-    CHECK(EachSecond{wire::EngineReader{{"w", {}, false}}}(page).role == Role::prefill);
-    CHECK(EachSecond{wire::EngineReader{{"w", Role::decode, false}}}.refuses(page, "role prefill"));
+    CHECK(EachSecond{engines::EngineReader{{"w", {}, false}}}(page).role == Role::prefill);
+    CHECK(EachSecond{engines::EngineReader{{"w", Role::decode, false}}}.refuses(page, "role prefill"));
     CHECK(EachSecond{}.refuses(page, "role prefill"));
 }
 
@@ -143,11 +143,11 @@ TEST_CASE("engine reader: resets, hangs and load balancers give no report instea
     EachSecond read;
     read(vllm_page(100));
     CHECK(read(vllm_page(100)).reports.empty());
-    const wire::EngineScrape reset = read(vllm_page(1));
+    const engines::EngineScrape reset = read(vllm_page(1));
     CHECK((reset.reset && reset.reports.empty()));
     CHECK(read(vllm_page(2)).reports.at(0).totals == one_second);
     read(vllm_page(0));
-    const wire::EngineScrape balanced = read(vllm_page(104));
+    const engines::EngineScrape balanced = read(vllm_page(104));
     CHECK(balanced.reports.empty());
     CHECK(balanced.notices.back().find("load balancer") != std::string::npos);
 }
@@ -173,19 +173,19 @@ TEST_CASE("engine reader: a notice names the KV cache size until it is configure
     CHECK(EachSecond{}(vllm_page(1)).notices.empty());
     const std::string page = renamed(vllm_page(1), "cache_config_info", "other");
     CHECK(EachSecond{}(page).notices.at(0).find("capabilities.decode.max_kv_tokens") != std::string::npos);
-    wire::EngineReaderOptions options{"w"};
+    engines::EngineReaderOptions options{"w"};
     options.capabilities.decode.max_kv_tokens = 8000;
-    CHECK(EachSecond{wire::EngineReader{options}}(page).notices.empty());
+    CHECK(EachSecond{engines::EngineReader{options}}(page).notices.empty());
 }
 
 // The file has the series of llama-server build 9222 from idle through overload, with 32 tokens in and out.
 TEST_CASE("engine reader: a real llama-server's busy time and requests match what its client measured") {
-    std::ifstream file{DYNAPLAN_PROTO_DIR "/../tests/unit/wire/metrics/llama_scrapes.txt"};
+    std::ifstream file{DYNAPLAN_ENGINE_PAGES "/llama_scrapes.txt"};
     std::string header;
     std::getline(file, header);
     std::istringstream columns{header};
     const std::vector<std::string> names{std::istream_iterator<std::string>{columns}, {}};
-    wire::EngineReader reader{{.worker_id = "w", .input_length = 32.0}};
+    engines::EngineReader reader{{.worker_id = "w", .input_length = 32.0}};
     PassTotals sum;
     for (double at = 0.0, busy = 0.0, sent = 0.0; file >> at >> busy >> sent;) {
         std::string page;
@@ -211,8 +211,8 @@ namespace {
 // The totals of the third second, from SGLang gauges and counter rates.
 using NamedValues = std::initializer_list<std::pair<const char*, double>>;
 PassTotals sglang_totals(Role role, NamedValues gauges, NamedValues rates) {
-    EachSecond read{wire::EngineReader{{"w", role, role == Role::decode}}};
-    wire::EngineScrape scrape;
+    EachSecond read{engines::EngineReader{{"w", role, role == Role::decode}}};
+    engines::EngineScrape scrape;
     for (int s = 1; s <= 3; ++s) {
         std::ostringstream page;
         for (const auto& [name, value] : gauges) page << "sglang:" << name << ' ' << value << '\n';
@@ -282,7 +282,7 @@ TEST_CASE("engine reader: counters that are missing from one page do not return 
 }
 
 TEST_CASE("engine reader: a vLLM prefill engine is busy until its KV has been read, for a minute at most") {
-    EachSecond read{wire::EngineReader{{"w", Role::prefill, false}}};
+    EachSecond read{engines::EngineReader{{"w", Role::prefill, false}}};
     const auto running = [&](const std::string& page) {
         return read(page).reports.at(0).totals.value_or(PassTotals{}).running;
     };
@@ -304,9 +304,9 @@ TEST_CASE("engine reader: requests that vLLM has just deferred are not a queue, 
 }
 
 TEST_CASE("engine reader: a configured KV size overrides the page") {
-    wire::EngineReaderOptions options{"w"};
+    engines::EngineReaderOptions options{"w"};
     options.capabilities.decode.max_kv_tokens = 8000;
-    EachSecond read{wire::EngineReader{options}};
+    EachSecond read{engines::EngineReader{options}};
     const auto without_hits = [](double s) {
         return renamed(renamed(vllm_page(s), "by_source", "other"), "hits", "other");
     };
