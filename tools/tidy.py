@@ -23,6 +23,7 @@ PURE = {
     "wire": {"core"},
     "cluster": {"wire", "core"},
     "engines": {"wire", "core"},
+    "explain": {"wire", "core"},
     "model": {"core"},
     "forecast": {"core"},
     "profile": {"core"},
@@ -33,7 +34,7 @@ PURE = {
     "budget": {"plan", "wire", "core"},
     "trial": {"sim", "plan", "profile", "core"},
     "replay": {"plan", "budget", "decision", "wire", "core"},
-    "report": {"plan", "model", "wire", "core"},
+    "report": {"plan", "model", "wire", "core", "explain"},
     "backtest": {"forecast", "wire", "core"},
     "usage": {"backtest", "wire", "core"},
     "estimate": {"usage", "plan", "model", "backtest", "wire", "core", "engines"},
@@ -42,12 +43,12 @@ _ADAPTER = {"port", "net", "core", "wire"}
 EDGE = {
     "port": {"core", "wire", "decision"},
     "net": {"port", "core", "wire"},
-    "runtime": _ADAPTER | {"plan", "budget", "decision", "global", "schedule", "cluster"},
+    "runtime": _ADAPTER | {"plan", "budget", "decision", "global", "schedule", "cluster", "explain"},
     "schedule": {"core"},
     "bus": _ADAPTER,
     "discovery": _ADAPTER,
     "traffic": _ADAPTER | {"engines"},
-    "connector": _ADAPTER | {"global", "cluster"},
+    "connector": _ADAPTER | {"global", "cluster", "explain"},
     "observe": _ADAPTER,
 }
 MAY_USE = {name: uses | {name} for name, uses in {**PURE, **EDGE}.items()}

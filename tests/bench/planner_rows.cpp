@@ -9,7 +9,7 @@
 #include "bench/fleet_run.hpp"
 #include "bench/row.hpp"
 #include "core/assert.hpp"
-#include "wire/step/explanation.hpp"
+#include "explain/explanation.hpp"
 #include "wire/step/json_effect.hpp"
 
 namespace dynaplan::bench {
@@ -104,7 +104,8 @@ void add_explanation(std::vector<Row>& rows) {
                                     std::string text;
                                     wire::append_effect_json(text, report);
                                     const auto& of = std::get<DiagnosticsReport>(report.body);
-                                    for (const Role role : all_roles) text += wire::explanation_of(role, of);
+                                    for (const Role role : all_roles)
+                                        text += explain::explanation_of(role, of);
                                     keep(text);
                                 }
                             });

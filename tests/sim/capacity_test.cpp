@@ -1,8 +1,8 @@
 // The stated capacity on devices whose pass time is not a straight line, from a light load to a high one.
 #include <doctest/doctest.h>
 
+#include "explain/explanation.hpp"
 #include "support/vllm_fleet.hpp"
-#include "wire/step/explanation.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::support;
@@ -79,7 +79,7 @@ TEST_CASE("capacity: far beyond the batches seen, it is lower and the explanatio
     CHECK(fleet.capacity() <= 13.3);
     CHECK(error_of(capacity.rps_min.value_or(0.0), floored_load.rate) < 0.2);
     CHECK(capacity.rps_max > 15.0);
-    CHECK(wire::explanation_of(Role::decode, fleet.last).find("; between ") != std::string::npos);
+    CHECK(explain::explanation_of(Role::decode, fleet.last).find("; between ") != std::string::npos);
 }
 
 TEST_CASE("capacity: a planner that has just started has seen the batch that is running") {

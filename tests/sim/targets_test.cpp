@@ -2,9 +2,9 @@
 #include <doctest/doctest.h>
 
 #include "default_preset.hpp"
+#include "explain/explanation.hpp"
+#include "explain/trial_text.hpp"
 #include "plan/pipeline/explain/target_survey.hpp"
-#include "wire/step/explanation.hpp"
-#include "wire/step/trial_text.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::sim;
@@ -145,7 +145,7 @@ TEST_CASE("targets: long prompts are named only if they miss the target") {
     for (const bool scraped : {false, true}) {
         CAPTURE(scraped);
         const auto names_them = [](const Watched& seen) {
-            const std::string text = wire::explanation_of(Role::decode, seen.report, std::nullopt);
+            const std::string text = explain::explanation_of(Role::decode, seen.report, std::nullopt);
             return text.find("Long prompts miss") != std::string::npos;
         };
         const Watched seen = watch(with_long_prompts(scraped));
@@ -154,7 +154,7 @@ TEST_CASE("targets: long prompts are named only if they miss the target") {
         CHECK(100.0 * demand.long_prompt_share.value_or(0.0) == doctest::Approx(7.0).epsilon(0.3));
         CHECK(demand.long_prompt_tokens.value_or(0.0) == doctest::Approx(16'500.0).epsilon(0.3));
         const auto cause = [&](double late) {
-            return wire::baseline_finding({Symptom::late_requests, late}, {}, demand);
+            return explain::baseline_finding({Symptom::late_requests, late}, {}, demand);
         };
         CHECK(cause(0.1).find("long prompts") != std::string::npos);
         CHECK(cause(0.9).find("slow clients") != std::string::npos);

@@ -7,8 +7,8 @@
 #include "net/http/http_status.hpp"
 #include "usage/forgotten_period.hpp"
 #include "wire/base/date_time.hpp"
+#include "wire/base/figures.hpp"
 #include "wire/base/json_writer.hpp"
-#include "wire/step/figures.hpp"
 
 namespace dynaplan::app {
 

@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <cmath>
 
+#include "explain/attainment.hpp"
+#include "explain/batch_text.hpp"
+#include "explain/margin_text.hpp"
+#include "explain/reason_text.hpp"
+#include "explain/trial_text.hpp"
 #include "runtime/api/targets_json.hpp"
 #include "runtime/findings.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/json_units.hpp"
-#include "wire/step/attainment.hpp"
-#include "wire/step/batch_text.hpp"
 #include "wire/step/json_effect.hpp"
-#include "wire/step/margin_text.hpp"
-#include "wire/step/reason_text.hpp"
-#include "wire/step/trial_text.hpp"
 
 namespace dynaplan::app {
 
@@ -65,7 +65,7 @@ void write_roles(wire::JsonWriter& w, const runtime::Service& service) {
         w.member_or_null("load", staged ? report->why.role[role]->stages->demand.load : std::nullopt);
         if (staged) {
             w.key("reasons").begin_array();
-            for (const Reason reason : wire::stated_reasons(role, *report)) w.value(to_string(reason));
+            for (const Reason reason : explain::stated_reasons(role, *report)) w.value(to_string(reason));
             w.end_array();
         }
         if (planner.config().advisory && !planner.config().measure_only)
@@ -87,7 +87,7 @@ void write_rates(wire::JsonWriter& w, const runtime::Service& service,
     w.member_or_null("requests_per_second", known ? std::optional{rates.requests} : std::nullopt);
     w.member_or_null("attainment", rates.attainment).member("slo_attainment", config.slo_attainment);
     const auto& report = service.diagnostics();
-    const auto attainment = report ? wire::attainment_of(*report, entry_role(config.mode)) : std::nullopt;
+    const auto attainment = report ? explain::attainment_of(*report, entry_role(config.mode)) : std::nullopt;
     w.member("attainment_source", to_string(attainment ? attainment->source : AttainmentSource::unknown));
 }
 
@@ -99,7 +99,7 @@ void write_target_warnings(wire::JsonWriter& w, const runtime::Service& service)
         if (const auto warning = runtime::unreachable_target(service, role)) w.value(*warning);
         const std::optional<RoleWhy>& why = report->why.role[role];
         if (!why || !why->stages) continue;
-        if (const auto warning = wire::long_prompts_finding(why->stages->demand)) w.value(*warning);
+        if (const auto warning = explain::long_prompts_finding(why->stages->demand)) w.value(*warning);
     }
 }
 
@@ -121,7 +121,7 @@ void write_tuning_notes(wire::JsonWriter& w, const runtime::Service& service) {
     for (const Role role : roles_in(mode)) {
         const std::optional<RoleWhy>& why = report->why.role[role];
         if (!why || !why->stages) continue;
-        if (const std::string text = wire::reserve_sentences(*why->stages); !text.empty())
+        if (const std::string text = explain::reserve_sentences(*why->stages); !text.empty())
             w.value(mode == Mode::disagg ? std::string{to_string(role)} + ':' + text : text.substr(1));
     }
 }
@@ -132,7 +132,7 @@ std::optional<BatchResult> batch_of(const runtime::Service& service) {
 }
 
 void write_batch(wire::JsonWriter& w, const std::optional<BatchResult>& batch) {
-    w.member("attainment_includes_batch", batch && wire::has_batch_requests(*batch));
+    w.member("attainment_includes_batch", batch && explain::has_batch_requests(*batch));
     if (!batch) return;
     std::string text;
     wire::append_batch_json(text, *batch);
@@ -168,7 +168,7 @@ void write_status(wire::JsonWriter& w, ServedDeployment& deployment, bool with_h
     w.end_array().key("notes").begin_array();
     if (!deployment.paused()) write_tuning_notes(w, service);
     const std::optional<BatchResult> batch = batch_of(service);
-    if (const auto note = batch ? wire::batch_note(*batch) : std::nullopt) w.value(*note);
+    if (const auto note = batch ? explain::batch_note(*batch) : std::nullopt) w.value(*note);
     w.end_array();
     write_batch(w, batch);
     runtime::write_target_survey(w, service);

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "backtest/history_record.hpp"
+#include "explain/explanation.hpp"
 #include "wire/base/pool_counts.hpp"
-#include "wire/step/explanation.hpp"
 
 namespace dynaplan::app {
 
@@ -27,7 +27,7 @@ void explain_change(usage::PastDecision& decision, const Why& why) {
         if (two_roles && decision.from[role] == target) continue;
         own->clamps.clear();  // the reason names the limit that applied
         append_detail(decision, (two_roles ? std::string{to_string(role)} + ": " : "") +
-                                    wire::change_detail(role, *own, *target));
+                                    explain::change_detail(role, *own, *target));
     }
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "wire/step/attainment.hpp"
+#include "explain/attainment.hpp"
 
 namespace dynaplan::app {
 
@@ -143,7 +143,7 @@ void add_requests(const DiagnosticsReport& report, Mode mode, usage::Rates& rate
     for (const Role role : roles_in(mode)) {
         const RoleWhy why = report.why.role[role].value_or(RoleWhy{});
         rates.requests = std::max(rates.requests, amount(why.demand_rps.value_or(0.0)));
-        if (const auto own = wire::attainment_of(report, role); own && own->value)
+        if (const auto own = explain::attainment_of(report, role); own && own->value)
             rates.attainment = std::min(rates.attainment.value_or(1.0), amount(*own->value));
         if (!why.stages) continue;
         isl = std::max(isl, why.stages->demand.isl.value_or(0.0));

@@ -1,6 +1,6 @@
 #include "app/watch/outcome_metrics.hpp"
 
-#include "wire/step/attainment.hpp"
+#include "explain/attainment.hpp"
 
 namespace dynaplan::app {
 
@@ -32,8 +32,9 @@ void add_outcome_metrics(observe::Exposition& out, const std::optional<Diagnosti
     add_measured_series(out, report && report->measured ? *report->measured : MeasuredOutcomes{});
     out.gauge("dynaplan_target_attainment_ratio", "Configured slo_attainment, from 0 to 1.");
     out.sample(config.slo_attainment / 100.0);
-    PerRole<std::optional<wire::RoleAttainment>> of;
-    for (const Role role : all_roles) of[role] = report ? wire::attainment_of(*report, role) : std::nullopt;
+    PerRole<std::optional<explain::RoleAttainment>> of;
+    for (const Role role : all_roles)
+        of[role] = report ? explain::attainment_of(*report, role) : std::nullopt;
     out.gauge(
         "dynaplan_estimated_attainment_ratio",
         "Share of recent requests that met the role's targets, estimated from FPMs and unserved demand.");

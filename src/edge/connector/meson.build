@@ -7,6 +7,6 @@ connector_units = custom_target(command: unify, output: units.format('connector'
     'kube/claim_watch.cpp', 'kube/kube_fleet_inventory.cpp', 'kube/managed_watch.cpp', 'kube/model_watch.cpp')])
 connector_lib = static_library('connector', connector_units,
   include_directories: edge, implicit_include_directories: false,
-  dependencies: [core_dep, wire_dep, cluster_dep, global_dep, port_dep, net_dep, boost_dep, json_dep, zlib_dep])
+  dependencies: [core_dep, wire_dep, explain_dep, cluster_dep, global_dep, port_dep, net_dep, boost_dep, json_dep, zlib_dep])
 connector_dep = declare_dependency(link_with: connector_lib, include_directories: edge,
-  dependencies: [core_dep, cluster_dep, global_dep, port_dep, net_dep, boost_dep])
+  dependencies: [core_dep, explain_dep, cluster_dep, global_dep, port_dep, net_dep, boost_dep])

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "core/algorithm_choice.hpp"
-#include "wire/step/batch_text.hpp"
-#include "wire/step/explanation.hpp"
+#include "explain/batch_text.hpp"
+#include "explain/explanation.hpp"
 
 namespace dynaplan::runtime {
 
@@ -34,7 +34,7 @@ std::vector<std::string> findings_of(const Service& service, Role role) {
     if (!report || !report->why.role[role]) return {};
     const auto& stages = report->why.role[role]->stages;
     std::vector<std::string> findings =
-        stages ? wire::stage_findings(*stages, service.now()) : std::vector<std::string>{};
+        stages ? explain::stage_findings(*stages, service.now()) : std::vector<std::string>{};
     for (const Role phase : all_roles) {
         if (phase != role && service.planner().config().mode != Mode::agg) continue;
         if (const auto sentence = unreachable_target(service, phase)) findings.push_back(*sentence);
@@ -67,7 +67,7 @@ std::vector<std::string> warnings_of(const Service& service, const Surroundings&
     if (around.gateway) warn("Gateway metrics", around.gateway().reason);
     if (service.store_reason) warn("Decision store", service.store_reason());
     if (const auto& report = service.diagnostics(); report && report->batch) {
-        for (std::string& warning : wire::batch_warnings(*report->batch))
+        for (std::string& warning : explain::batch_warnings(*report->batch))
             warnings.push_back(std::move(warning));
     }
     return warnings;

@@ -6,10 +6,10 @@
 #include <fmt/format.h>
 
 #include "core/plural.hpp"
-#include "wire/step/explanation.hpp"
-#include "wire/step/figures.hpp"
-#include "wire/step/pool_text.hpp"
-#include "wire/step/trial_text.hpp"
+#include "explain/explanation.hpp"
+#include "explain/pool_text.hpp"
+#include "explain/trial_text.hpp"
+#include "wire/base/figures.hpp"
 
 namespace dynaplan::runtime {
 
@@ -43,9 +43,10 @@ void add_obstacles(Role role, const std::vector<ObstacleResult>& obstacles, Keye
         const std::string_view reason = obstacle.unschedulable > Replicas{0} ? "ReplicasCannotStart"
                                         : obstacle.disrupted > Replicas{0}   ? "ReplicasDisrupted"
                                                                              : "ScaleNotApplied";
-        found.emplace_back(fmt::format("{} {} {} {}", reason, to_string(role), obstacle.pool,
-                                       obstacle.cause.substr(0, obstacle.cause.find(':'))),
-                           FleetEvent{reason, true, role, {obstacle.pool}, wire::obstacle_finding(obstacle)});
+        found.emplace_back(
+            fmt::format("{} {} {} {}", reason, to_string(role), obstacle.pool,
+                        obstacle.cause.substr(0, obstacle.cause.find(':'))),
+            FleetEvent{reason, true, role, {obstacle.pool}, explain::obstacle_finding(obstacle)});
     }
 }
 
@@ -75,7 +76,7 @@ void add_limits(Role role, const RoleWhy& why, TimePoint now, KeyedEvents& found
         found.back().second.reason = "TargetsMissed";
     }
     for (const BaselineResult& baseline : why.stages->baselines)
-        add(to_string(baseline.symptom), wire::baseline_finding(baseline, now, why.stages->demand));
+        add(to_string(baseline.symptom), explain::baseline_finding(baseline, now, why.stages->demand));
 }
 
 // Why the role, and then the pool, has its new count.
@@ -85,12 +86,12 @@ std::string cause_of_change(const ScaleTo& proposal, Role role, const std::strin
     const Replicas total = (role == Role::prefill ? proposal.prefill : proposal.decode).value_or(to);
     RoleWhy plain = *why;
     plain.clamps.clear();  // their names mean nothing to the owner of a workload
-    std::string text = ": " + wire::change_detail(role, plain, total);
+    std::string text = ": " + explain::change_detail(role, plain, total);
     if (!why->stages) return text;
     const std::vector<PoolResult>& pools = why->stages->pools;
     const auto own = std::ranges::find(pools, pool, &PoolResult::name);
     if (own == pools.end()) return text;
-    const std::string_view cause = wire::pool_cause(*own);
+    const std::string_view cause = explain::pool_cause(*own);
     if (text.find(cause) != std::string::npos) text.clear();  // the next sentence would repeat it
     return fmt::format("{}. Pool {} has this count because {}", text, pool, cause);
 }

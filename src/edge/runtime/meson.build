@@ -7,6 +7,6 @@ runtime_units = custom_target(command: unify, output: units.format('runtime').sp
     'shared_budget_asks.cpp', 'shared_budget_quotas.cpp'))
 runtime_lib = static_library('runtime', runtime_units,
   include_directories: edge, implicit_include_directories: false,
-  dependencies: [core_dep, wire_dep, cluster_dep, plan_dep, decision_dep, global_dep, port_dep, net_dep, json_dep, fmt_dep, budget_dep, schedule_dep])
+  dependencies: [core_dep, wire_dep, explain_dep, cluster_dep, plan_dep, decision_dep, global_dep, port_dep, net_dep, json_dep, fmt_dep, budget_dep, schedule_dep])
 runtime_dep = declare_dependency(link_with: runtime_lib, include_directories: edge,
-  dependencies: [core_dep, wire_dep, cluster_dep, plan_dep, decision_dep, global_dep, port_dep, net_dep, budget_dep, schedule_dep])
+  dependencies: [core_dep, wire_dep, explain_dep, cluster_dep, plan_dep, decision_dep, global_dep, port_dep, net_dep, budget_dep, schedule_dep])

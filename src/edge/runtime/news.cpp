@@ -7,11 +7,11 @@
 #include <fmt/format.h>
 
 #include "core/algorithm_choice.hpp"
+#include "explain/explanation.hpp"
 #include "plan/classic/patience.hpp"
 #include "plan/demand/forecast_span.hpp"
 #include "plan/engine_limit.hpp"
 #include "runtime/findings.hpp"
-#include "wire/step/explanation.hpp"
 
 namespace dynaplan::runtime {
 
@@ -97,7 +97,7 @@ void News::look_at_capability(Role role, std::vector<NewsLine>& lines) {
     const std::optional<RoleWhy>& why = service_.diagnostics()->why.role[role];
     if (!why || why->missing_capability.empty() || std::exchange(logged_capability_[role], true)) return;
     lines.push_back({true, fmt::format("{}: load scaling is limited because {}", to_string(role),
-                                       wire::missing_capability_text(role, *why))});
+                                       explain::missing_capability_text(role, *why))});
 }
 
 void News::look_at_journal(std::vector<NewsLine>& lines) {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "wire/step/reason_text.hpp"
+#include "explain/reason_text.hpp"
 
 namespace dynaplan::runtime {
 
@@ -19,7 +19,7 @@ void SafetyLog::update(Role role, const Stages& stages, TimePoint now, std::vect
         {true,
          fmt::format("{}: The safety limit {} {} See docs/guides/troubleshooting.md#a-safety-limit-acts",
                      to_string(role), to_string(limit),
-                     wire::safety_change(*stages.safety, stages.limit.replicas))});
+                     explain::safety_change(*stages.safety, stages.limit.replicas))});
 }
 
 }  // namespace dynaplan::runtime

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "wire/step/trial_text.hpp"
+#include "explain/trial_text.hpp"
 
 namespace dynaplan::runtime {
 
@@ -15,12 +15,12 @@ bool on_trial(const Stages& stages, Symptom symptom) {
 
 // A trial also ends without a verdict, for example when its symptom goes, so this claims only what is shown.
 std::string trial_end_text(Symptom symptom, const Stages& stages, std::optional<double> limit_before) {
-    std::string text = "trial against " + std::string{wire::symptom_noun(symptom)} + " ended";
+    std::string text = "trial against " + std::string{explain::symptom_noun(symptom)} + " ended";
     if (std::ranges::count(stages.baselines, symptom, &BaselineResult::symptom) > 0)
         return text + ": more replicas did not help, and are given back";
     const double limit = stages.capacity.learned_limit.value_or(1.0);
     if (limit < limit_before.value_or(1.0))
-        text += ": it helped, and showed that " + wire::learned_limit_clause(limit);
+        text += ": it helped, and showed that " + explain::learned_limit_clause(limit);
     return text;
 }
 
@@ -46,7 +46,7 @@ void TrialLog::update_trial(const Stages& stages, TimePoint now, std::vector<New
     Episode& episode = entry->second;
     // Within an episode, only a larger trial is news.
     if (!logged_trial_ && (new_episode || trial.replicas > episode.most_replicas)) {
-        lines.push_back({false, "trial began: " + wire::trial_clause(trial)});
+        lines.push_back({false, "trial began: " + explain::trial_clause(trial)});
         logged_trial_ = trial.symptom;
         limit_before_trial_ = stages.capacity.learned_limit;
     }
@@ -57,7 +57,7 @@ void TrialLog::update_baselines(const Stages& stages, TimePoint now, std::vector
     for (const BaselineResult& baseline : stages.baselines) {
         if (logged_baselines_.insert_or_assign(baseline.symptom, now).second)
             lines.push_back(
-                {true, wire::baseline_finding(baseline, now, stages.demand) + " (growth_ineffective)"});
+                {true, explain::baseline_finding(baseline, now, stages.demand) + " (growth_ineffective)"});
     }
     for (auto entry = logged_baselines_.begin(); entry != logged_baselines_.end();) {
         auto& [symptom, last_seen] = *entry;
@@ -67,7 +67,7 @@ void TrialLog::update_baselines(const Stages& stages, TimePoint now, std::vector
             continue;
         }
         lines.push_back({false, "the warning that scaling does not help against " +
-                                    std::string{wire::symptom_noun(symptom)} + " no longer applies"});
+                                    std::string{explain::symptom_noun(symptom)} + " no longer applies"});
         entry = logged_baselines_.erase(entry);
     }
 }

@@ -4,7 +4,7 @@
 #include "estimate/estimate_json.hpp"
 #include "estimate/notes.hpp"
 #include "wire/base/date_time.hpp"
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
 namespace dynaplan::estimate {
 

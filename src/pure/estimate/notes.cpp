@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "core/plural.hpp"
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
 namespace dynaplan::estimate {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "wire/step/attainment.hpp"
+#include "explain/attainment.hpp"
 
 namespace dynaplan::report {
 
@@ -37,7 +37,7 @@ std::optional<double> percent_of(const std::optional<double>& share) {
 // A request passes through every role, so one role is enough to hide what it got.
 bool is_attainment_unknown(const DiagnosticsReport& report) {
     return std::ranges::any_of(all_roles, [&report](Role role) {
-        const auto attainment = wire::attainment_of(report, role);
+        const auto attainment = explain::attainment_of(report, role);
         return attainment && attainment->source == AttainmentSource::unknown;
     });
 }
@@ -243,7 +243,7 @@ void Collector::take_outcomes(const DiagnosticsReport& report, TimePoint at) {
     line(Measure::attainment_unknown).add(at, unknown ? std::optional{1.0} : std::nullopt);
     bool has_target = report.measured.has_value();  // the classic policy has none
     for (const Role role : all_roles) {
-        const auto own = wire::attainment_of(report, role);
+        const auto own = explain::attainment_of(report, role);
         has_target |= own.has_value();
         line(Measure::estimated_attainment, role)
             .add(at, own && !unknown ? percent_of(own->estimated) : std::nullopt);

@@ -3,6 +3,6 @@ report_units = custom_target(command: unify, output: units.format('report').spli
     'page_data.cpp', 'pool_curves.cpp', 'recent_run.cpp', 'run_lines.cpp', 'run_picture.cpp', 'run_settings.cpp', 'spans.cpp'))
 report_lib = static_library('report', report_units,
   include_directories: pure, implicit_include_directories: false,
-  dependencies: [core_dep, wire_dep, model_dep, plan_dep, json_dep])
+  dependencies: [core_dep, wire_dep, explain_dep, model_dep, plan_dep, json_dep])
 report_dep = declare_dependency(link_with: report_lib, include_directories: pure,
-  dependencies: [core_dep, wire_dep, model_dep, plan_dep])
+  dependencies: [core_dep, wire_dep, explain_dep, model_dep, plan_dep])

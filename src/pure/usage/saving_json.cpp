@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
 namespace dynaplan::usage {
 

@@ -6,7 +6,7 @@
 
 #include "usage/saving_json.hpp"
 #include "wire/base/date_time.hpp"
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
 namespace dynaplan::usage {
 

@@ -11,9 +11,7 @@ wire_request_src = files('base/date_time.cpp', 'trace/json_splitter.cpp', 'trace
   'base/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp',
   'trace/history_scope.cpp', 'trace/stock_file.cpp', 'trace/known_files.cpp', 'trace/prompt_blocks.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.
-wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp',
-  'step/batch_text.cpp', 'step/margin_text.cpp', 'step/pool_text.cpp', 'step/summary_text.cpp', 'step/trial_text.cpp',
-  'step/explanation.cpp', 'step/reason_text.cpp', 'step/schedule_text.cpp', 'kube/gpu_type.cpp', 'kube/graph_names.cpp', 'kube/graph_pools.cpp', 'discovery/instance_id.cpp', 'kube/kube_api.cpp',
+wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', 'discovery/discovery_key.cpp', 'discovery/discovery_record.cpp', 'plane/endpoint_name.cpp', 'plane/envelope.cpp', 'kube/gpu_type.cpp', 'kube/graph_names.cpp', 'kube/graph_pools.cpp', 'discovery/instance_id.cpp', 'kube/kube_api.cpp',
   'kube/endpoint_slice.cpp', 'kube/pause_annotations.cpp', 'kube/kube_entries.cpp', 'kube/kube_metadata.cpp', 'discovery/model_card.cpp', 'plane/nats_subject.cpp', 'base/percent.cpp',
   'discovery/worker_list.cpp', 'kube/argument_limits.cpp', 'kube/pause.cpp', 'kube/pause_stamp.cpp', 'kube/pod_list.cpp',
   'discovery/worker_cards.cpp', 'kube/workload.cpp', 'kube/worker_info.cpp', 'plane/zmq_frames.cpp')

@@ -6,9 +6,9 @@
 #include <memory>
 #include <random>
 
+#include "explain/explanation.hpp"
 #include "pool.hpp"
 #include "process.hpp"
-#include "wire/step/explanation.hpp"
 
 namespace dynaplan::liveness {
 
@@ -104,7 +104,7 @@ private:
     [[nodiscard]] TimePoint now() const { return at_seconds(t_); }
     void note_explanations() {
         if (!leader_) return;
-        for (const Role role : roles_) note(wire::explanation_of(role, leader_->last_tick()));
+        for (const Role role : roles_) note(explain::explanation_of(role, leader_->last_tick()));
     }
     void note(const std::string& text) {
         out_.log += std::to_string(t_) + " s";

@@ -10,9 +10,9 @@
 
 #include <doctest/doctest.h>
 
+#include "explain/explanation.hpp"
 #include "fluid_fleet.hpp"
 #include "plan/pipeline/measure/scales.hpp"
-#include "wire/step/explanation.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::fluid;
@@ -30,11 +30,11 @@ double after(const std::string& text, std::string_view words) {
 }
 
 std::string text_of(const Fleet& fleet) {
-    return wire::explanation_of(Role::decode, fleet.last_report, at_seconds(fleet.now));
+    return explain::explanation_of(Role::decode, fleet.last_report, at_seconds(fleet.now));
 }
 
 std::string conclusion_of(const Fleet& fleet) {
-    return wire::conclusion_of(Role::decode, fleet.last_report, {false, at_seconds(fleet.now)});
+    return explain::conclusion_of(Role::decode, fleet.last_report, {false, at_seconds(fleet.now)});
 }
 
 void each_tick(Fleet& fleet, double load, double seconds, const std::function<void()>& check) {
@@ -131,7 +131,7 @@ TEST_CASE("explanations: the detail of a scale-up shows something above its limi
             if (breach) CHECK(breach->value > breach->limit);
             breaches += breach ? 1 : 0;
             if (std::exchange(before, fleet.target) >= fleet.target) return;
-            const std::string detail = wire::change_detail(Role::decode, why, Replicas{fleet.target});
+            const std::string detail = explain::change_detail(Role::decode, why, Replicas{fleet.target});
             INFO(detail);
             CHECK((says(detail, "above the limit of") || says(detail, "forecast load") ||
                    says(detail, "queued") || says(detail, "extra replica")));

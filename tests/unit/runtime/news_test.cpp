@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "explain/explanation.hpp"
 #include "plan/engine_limit.hpp"
 #include "runtime/fixtures.hpp"
-#include "wire/step/explanation.hpp"
 
 using namespace dynaplan;
 using namespace dynaplan::runtime;
@@ -116,7 +116,7 @@ TEST_CASE("news: a missing capability is logged once with its setting") {
     CHECK(said(news.look(), "set capabilities.decode.max_kv_tokens", true));
     const DiagnosticsReport& report = *rig.service.diagnostics();
     for (const std::string& text :
-         {wire::conclusion_of(Role::decode, report, {}), wire::explanation_of(Role::decode, report)})
+         {explain::conclusion_of(Role::decode, report, {}), explain::explanation_of(Role::decode, report)})
         CHECK(text.find("set capabilities.decode.max_kv_tokens") != std::string::npos);
     rig.run(40.0, {"1"}, calm);
     CHECK(news.look().empty());

@@ -1,6 +1,6 @@
-wire_step_test_src = files('step/explanation_test.cpp', 'journal/journal_blocks_test.cpp', 'journal/journal_damage_test.cpp', 'journal/journal_samples_test.cpp', 'journal/journal_test.cpp',
+wire_step_test_src = files('journal/journal_blocks_test.cpp', 'journal/journal_damage_test.cpp', 'journal/journal_samples_test.cpp', 'journal/journal_test.cpp',
   'step/json_allocation_test.cpp', 'step/json_effect_reader_test.cpp', 'step/json_effect_test.cpp', 'step/json_event_test.cpp',
-  'step/json_step_samples_test.cpp', 'step/trial_text_test.cpp', 'base/json_writer_test.cpp')
+  'step/json_step_samples_test.cpp', 'base/json_writer_test.cpp')
 wire_fpm_test_src = files('fpm/fpm_admit_test.cpp', 'fpm/fpm_allocation_test.cpp', 'fpm/fpm_decode_test.cpp', 'fpm/fpm_json_test.cpp',
   'fpm/fpm_key_scan_test.cpp', 'fpm/fpm_proto_test.cpp', 'trace/fpm_trace_path_test.cpp', 'trace/fpm_trace_reader_test.cpp', 'trace/fpm_trace_test.cpp',
   'base/gzip_test.cpp')

@@ -10,7 +10,7 @@
 #include "app/cli/operate/planner_client.hpp"
 #include "app/cli/operate/text_table.hpp"
 #include "app/input/files.hpp"
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
 namespace dynaplan::app {
 

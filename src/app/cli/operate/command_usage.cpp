@@ -14,7 +14,7 @@
 #include "app/cli/period_flags.hpp"
 #include "app/usage/stored_usage.hpp"
 #include "wire/base/date_time.hpp"
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
 namespace dynaplan::app {
 

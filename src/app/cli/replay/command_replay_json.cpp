@@ -2,10 +2,10 @@
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/cli/replay/command_replay_sizing.hpp"
 #include "app/version.hpp"
+#include "explain/explanation.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/base/pool_counts.hpp"
-#include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
 
 namespace dynaplan::app {
@@ -149,7 +149,7 @@ std::string render_json(const ReplayJob& job) {
     write_decisions(w, job.report);
     if (const auto& explained = job.report.explained()) {
         std::string text;
-        wire::append_explanation_json(text, explained->at, explained->report);
+        explain::append_explanation_json(text, explained->at, explained->report);
         w.key("explained").raw(text);
     }
     write_holds(w, job.report);

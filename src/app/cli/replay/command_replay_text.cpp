@@ -9,9 +9,9 @@
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/cli/replay/command_replay_sizing.hpp"
 #include "core/plural.hpp"
+#include "explain/explanation.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/pool_counts.hpp"
-#include "wire/step/explanation.hpp"
 
 namespace dynaplan::app {
 
@@ -62,7 +62,7 @@ std::string estimate_text(const DecisionRow& row) {
         const auto& why = row.scale.why.role[role];
         if (!target || !why || target == before(row, role)) continue;
         if (!text.empty()) text += "; ";
-        text += fmt::format("{}: {}", to_string(role), wire::change_detail(role, *why, *target));
+        text += fmt::format("{}: {}", to_string(role), explain::change_detail(role, *why, *target));
     }
     return text;
 }
@@ -256,7 +256,7 @@ void append_explanation(std::string& out, const ReplayJob& job) {
     }
     out += fmt::format("\nExplanation of the tick at {}:\n", clock_text(explained->at));
     for (const Role role : all_roles) {
-        const std::string text = wire::explanation_of(role, explained->report, explained->at);
+        const std::string text = explain::explanation_of(role, explained->report, explained->at);
         if (!text.empty()) out += fmt::format("  {}: {}\n", to_string(role), text);
     }
 }

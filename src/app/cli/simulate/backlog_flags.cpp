@@ -6,7 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "core/algorithm_choice.hpp"
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
 namespace dynaplan::app {
 

@@ -5,8 +5,8 @@
 
 #include "connector/kube/clocks.hpp"
 #include "connector/kube/kube_fleet.hpp"
+#include "explain/pool_text.hpp"
 #include "net/http/http_status.hpp"
-#include "wire/step/pool_text.hpp"
 
 namespace dynaplan::connector {
 
@@ -238,7 +238,7 @@ void KubeFleet::log_news(Part& part, const InventoryRead& read, bool gone) {
     for (const wire::Obstacle& cause : part.inventory.obstacles()) reasons += cause.reason;
     if (std::exchange(part.logged, reasons) != reasons && !reasons.empty())
         remark(part.object + ": " +
-               wire::obstacle_finding({"", read.unschedulable, read.disrupted, read.obstacle}));
+               explain::obstacle_finding({"", read.unschedulable, read.disrupted, read.obstacle}));
     const std::set<std::string> warned = std::exchange(part.warned, {});
     for (const wire::Obstacle& warning : part.inventory.warnings()) {
         part.warned.insert(warning.reason);
@@ -276,7 +276,7 @@ std::vector<std::string> KubeFleet::warnings() const {
         if (part.gone) add(missing(part));
         if (part.told && !part.told->obstacle.empty())
             add(part.object + ": " +
-                wire::obstacle_finding(
+                explain::obstacle_finding(
                     {"", part.told->unschedulable, part.told->disrupted, part.told->obstacle}));
         for (const wire::Obstacle& warning : part.inventory.warnings()) add(warning.message);
     }

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "core/algorithm_choice.hpp"
+#include "explain/batch_text.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/base/json_writer.hpp"
-#include "wire/step/batch_text.hpp"
 #include "wire/step/json_event.hpp"
 
 namespace dynaplan::runtime {
@@ -26,7 +26,7 @@ std::string lease_json(std::int64_t limit, const std::string& name, const Servic
     w.member("state", to_string(batch.state));
     w.member_or_null("ends_in_s", own.ends_in ? std::optional{own.ends_in->count()} : std::nullopt);
     w.member("late", own.late).key("warnings").begin_array();
-    for (const std::string& warning : wire::dispatcher_warnings(own)) w.value(warning);
+    for (const std::string& warning : explain::dispatcher_warnings(own)) w.value(warning);
     w.end_array().end_object();
     return body;
 }

@@ -1,7 +1,7 @@
 #include "runtime/api/outcomes_json.hpp"
 
+#include "explain/attainment.hpp"
 #include "wire/base/json_writer.hpp"
-#include "wire/step/attainment.hpp"
 #include "wire/step/json_effect.hpp"
 
 namespace dynaplan::runtime {
@@ -18,7 +18,7 @@ std::string attainment_json(const std::optional<DiagnosticsReport>& report) {
     wire::JsonWriter w{out};
     w.begin_object();
     for (const Role role : all_roles) {
-        const auto attainment = report ? wire::attainment_of(*report, role) : std::nullopt;
+        const auto attainment = report ? explain::attainment_of(*report, role) : std::nullopt;
         if (!attainment) continue;
         w.key(to_string(role)).begin_object().member("source", to_string(attainment->source));
         w.member_or_null("value", attainment->value).member_or_null("estimated", attainment->estimated);

@@ -3,17 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "explain/explanation.hpp"
+#include "explain/reason_text.hpp"
+#include "explain/summary_text.hpp"
+#include "explain/trial_text.hpp"
 #include "runtime/api/outcomes_json.hpp"
 #include "runtime/api/targets_json.hpp"
 #include "runtime/decision_json.hpp"
 #include "runtime/findings.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
-#include "wire/step/explanation.hpp"
 #include "wire/step/json_effect.hpp"
-#include "wire/step/reason_text.hpp"
-#include "wire/step/summary_text.hpp"
-#include "wire/step/trial_text.hpp"
 
 namespace dynaplan::runtime {
 
@@ -61,7 +61,7 @@ void write_texts(wire::JsonWriter& w, std::string_view key, const std::vector<st
     w.end_array();
 }
 
-wire::ExplanationContext context_of(const Service& service, const Surroundings& around) {
+explain::ExplanationContext context_of(const Service& service, const Surroundings& around) {
     FrontendView view = around.gateway ? around.gateway() : FrontendView{};
     if (view.wakes_on.empty() && around.frontend) view = around.frontend();
     return {service.planner().config().advisory, service.now(), std::move(view.wakes_on), view.quiet_for};
@@ -74,19 +74,19 @@ void write_role_status(wire::JsonWriter& w, const Service& service, const Surrou
     if (const auto& why = report->why.role[role]; why && why->stages && why->stages->scale_down_at)
         w.member("scale_down_at", seconds_of(*why->stages->scale_down_at));
     if (const auto& why = report->why.role[role]; why && why->stages && why->stages->trial)
-        w.member("trial_text", wire::trial_sentence(*why->stages->trial));
+        w.member("trial_text", explain::trial_sentence(*why->stages->trial));
     if (const auto& why = report->why.role[role]; why && why->stages) {
         w.key("reasons").begin_array();
-        for (const Reason reason : wire::stated_reasons(role, *report)) w.value(to_string(reason));
+        for (const Reason reason : explain::stated_reasons(role, *report)) w.value(to_string(reason));
         w.end_array();
     }
     w.member("conclusion", conclusion_of(service, around, role));
     const PlannerConfig& config = service.planner().config();
     const std::vector<std::string> none;
     write_texts(w, "summary",
-                config.measure_only ? none : wire::summary_lines(role, *report, config.slo_attainment));
+                config.measure_only ? none : explain::summary_lines(role, *report, config.slo_attainment));
     write_texts(w, "findings", findings_of(service, role));
-    write_texts(w, "lines", config.measure_only ? none : wire::stage_lines(role, *report));
+    write_texts(w, "lines", config.measure_only ? none : explain::stage_lines(role, *report));
 }
 
 }  // namespace
@@ -142,20 +142,20 @@ std::string conclusion_of(const Service& service, const Surroundings& around, Ro
                           : "Only measuring, and waiting for the metrics of an engine.";
     }
     const auto& report = service.diagnostics();
-    return report ? wire::conclusion_of(role, *report, context_of(service, around)) : "";
+    return report ? explain::conclusion_of(role, *report, context_of(service, around)) : "";
 }
 
 std::string explanation_json(const Service& service, const Surroundings& around) {
     std::string out;
-    wire::append_explanation_json(out, service.diagnostics_at(), *service.diagnostics(),
-                                  [&](wire::JsonWriter& w, std::optional<Role> role) {
-                                      if (role) return write_role_status(w, service, around, *role);
-                                      w.member("advisory", service.planner().config().advisory);
-                                      w.member("measure_only", service.planner().config().measure_only);
-                                      w.member_or_null("scale_down_window_s",
-                                                       wire::count_of(service.found().shrink_after));
-                                      write_texts(w, "warnings", warnings_of(service, around));
-                                  });
+    explain::append_explanation_json(out, service.diagnostics_at(), *service.diagnostics(),
+                                     [&](wire::JsonWriter& w, std::optional<Role> role) {
+                                         if (role) return write_role_status(w, service, around, *role);
+                                         w.member("advisory", service.planner().config().advisory);
+                                         w.member("measure_only", service.planner().config().measure_only);
+                                         w.member_or_null("scale_down_window_s",
+                                                          wire::count_of(service.found().shrink_after));
+                                         write_texts(w, "warnings", warnings_of(service, around));
+                                     });
     return out;
 }
 
@@ -192,7 +192,7 @@ std::string summary_json(const Service& service, const Surroundings& around) {
             w.member("pool_gpus", planner.gpus_of(role, planner.ready_pools()).count());
         w.member_or_null("reason", last_tick_reason(service, role));
         write_role_status(w, service, around, role);
-        w.member("text", report ? wire::explanation_of(role, *report, service.now()) : std::string{})
+        w.member("text", report ? explain::explanation_of(role, *report, service.now()) : std::string{})
             .end_object();
     }
     w.end_object().key("decision");

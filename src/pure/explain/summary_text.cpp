@@ -1,9 +1,9 @@
-#include "wire/step/summary_text.hpp"
+#include "explain/summary_text.hpp"
 
-#include "wire/step/explanation.hpp"
-#include "wire/step/figures.hpp"
+#include "explain/explanation.hpp"
+#include "wire/base/figures.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 namespace {
 
@@ -11,11 +11,11 @@ namespace {
 std::string demand_summary(const RoleWhy& why, const Stages& stages) {
     const DemandResult& demand = stages.demand;
     if (!demand.load) return "The load is not measured yet.";
-    std::string out = "Demand: the load is " + brief(*demand.load) + " replicas";
+    std::string out = "Demand: the load is " + wire::brief(*demand.load) + " replicas";
     if (!stages.reference_pool.empty()) out += " of pool " + stages.reference_pool;
-    if (why.demand_rps) out += " (" + brief(*why.demand_rps) + " requests/s)";
+    if (why.demand_rps) out += " (" + wire::brief(*why.demand_rps) + " requests/s)";
     if (demand.forecast && stages.capacity.utilization > 0.0)
-        out += ", and needs " + brief(*demand.forecast / stages.capacity.utilization.value_or(1.0)) +
+        out += ", and needs " + wire::brief(*demand.forecast / stages.capacity.utilization.value_or(1.0)) +
                " with forecast and headroom";
     if (why.engine_rps) out += "; " + capacity_clause(why, stages.capacity);
     return out + '.';
@@ -29,10 +29,10 @@ std::string outcome_summary(const RoleWhy& why, const CapacityResult& capacity,
         return out + "SLO attainment is unknown.";
     const bool estimated = capacity.attainment_source == AttainmentSource::estimated;
     out += estimated ? "estimated SLO attainment over about 10 minutes is " : "measured SLO attainment is ";
-    out += percent(*capacity.attainment);
+    out += wire::percent(*capacity.attainment);
     if (const std::string range = measured ? attainment_range(*measured) : ""; !estimated && !range.empty())
         out += " (" + range + ")";
-    out += ", and the target is " + brief(slo_attainment) + "%";
+    out += ", and the target is " + wire::brief(slo_attainment) + "%";
     if (measured) out += mean_latencies(*measured, "; ");
     return out + '.';
 }
@@ -46,4 +46,4 @@ std::vector<std::string> summary_lines(Role role, const DiagnosticsReport& repor
             outcome_summary(*why, why->stages->capacity, report.measured, slo_attainment)};
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

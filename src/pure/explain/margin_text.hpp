@@ -5,7 +5,7 @@
 
 #include "core/stages.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 // Continues the sentence on the forecast: ", with a margin of 0.7".
 [[nodiscard]] std::string margin_clauses(const Stages&);
@@ -20,4 +20,4 @@ namespace dynaplan::wire {
 // While past rises or bursts keep replicas, a sentence with a leading space on the setting that frees them.
 [[nodiscard]] std::string margin_advice(const Stages&);
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

@@ -7,7 +7,7 @@
 
 #include "core/stages.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 // What is wrong with it, and whether it will miss its deadline. Each sentence names it.
 [[nodiscard]] std::vector<std::string> dispatcher_warnings(const DispatcherResult&);
@@ -18,4 +18,4 @@ namespace dynaplan::wire {
 // Whether the measured requests include some of a dispatcher.
 [[nodiscard]] bool has_batch_requests(const BatchResult&);
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

@@ -9,7 +9,7 @@
 #include "core/reasons.hpp"
 #include "core/stages.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 struct ReasonText {
     std::string_view cause;  // completes "because"; empty for reasons that need no explanation
@@ -33,4 +33,4 @@ struct ReasonText {
 // What was proposed, what was decided, and why. Completes "A safety limit".
 [[nodiscard]] std::string safety_change(const SafetyResult&, Replicas decided);
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

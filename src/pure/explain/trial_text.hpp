@@ -8,7 +8,7 @@
 
 #include "core/stages.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 // "rejections", "the queue"
 [[nodiscard]] std::string_view symptom_noun(Symptom);
@@ -27,4 +27,4 @@ namespace dynaplan::wire {
 // The short form for all baselines of a role, with a leading space. Empty if there is none.
 [[nodiscard]] std::string baselines_conclusion(std::span<const BaselineResult>, std::optional<TimePoint> now);
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

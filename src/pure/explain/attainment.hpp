@@ -5,7 +5,7 @@
 
 #include "core/effect.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 struct RoleAttainment {
     AttainmentSource source = AttainmentSource::estimated;
@@ -24,4 +24,4 @@ struct RoleAttainment {
                           measured ? c.estimated_attainment : c.attainment};
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

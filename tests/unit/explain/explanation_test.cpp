@@ -1,4 +1,4 @@
-#include "wire/step/explanation.hpp"
+#include "explain/explanation.hpp"
 
 #include <doctest/doctest.h>
 
@@ -25,11 +25,11 @@ DiagnosticsReport quiet_tick() {
 }  // namespace
 
 TEST_CASE("explanation: an estimate stands beside what it would have to pass") {
-    CHECK(wire::explanation_of(Role::decode, quiet_tick()) ==
+    CHECK(explain::explanation_of(Role::decode, quiet_tick()) ==
           "3 ready, 4 expected. Load scaling: no_change; ITL is estimated at 28.1 to 35.3 ms on 3 engines: "
           "scales up when all are above 50 ms, down when all are below 40 ms and the remaining engines can "
           "handle the load. Lower bound: 1.");
-    CHECK(wire::explanation_of(Role::prefill, quiet_tick()).empty());
+    CHECK(explain::explanation_of(Role::prefill, quiet_tick()).empty());
 }
 
 TEST_CASE("explanation: forecast, clamps and holds are named") {
@@ -45,12 +45,12 @@ TEST_CASE("explanation: forecast, clamps and holds are named") {
     why.minimum = Replicas{1};
     why.floor = Replicas{5};
     report.holds = {{Role::decode, Reason::decision_pending, at_seconds(5.0), at_seconds(605.0)}};
-    CHECK(wire::explanation_of(Role::decode, report) ==
+    CHECK(explain::explanation_of(Role::decode, report) ==
           "2 ready. Throughput scaling: set_lower_bound, recommends 5; 30 requests/s are forecast, and "
           "engine capacity is 6.67 requests/s before burst headroom. Adjusted by: floor step. Lower bound: 1 "
           "(minimum), 5 (forecast). Held: decision_pending. This ends when the scheduler answers.");
     std::string json;
-    wire::append_explanation_json(json, at_seconds(185.0), report);
+    explain::append_explanation_json(json, at_seconds(185.0), report);
     CHECK(json.starts_with(R"({"t":185,"roles":{"decode":{"text":"2 ready.)"));
     CHECK(json.ends_with(
         R"("holds":[{"role":"decode","reason":"decision_pending","since":5,"deadline":605}]})"));
@@ -70,7 +70,7 @@ TEST_CASE("explanation: each stage has a sentence and a JSON member") {
                         EngineKey{"7", 1},
                         EngineKey{"8", 0}};
     CHECK(
-        wire::explanation_of(Role::decode, report) ==
+        explain::explanation_of(Role::decode, report) ==
         "3 ready, 4 expected. ITL is estimated at 35.3 ms now; the target is 50 ms. Demand: the load is 2.5 "
         "replicas (10 requests/s), and the forecast for the next 120 s is 4.5, based on a recurring pattern. "
         "Capacity: a replica is limited by the ITL target to 4 requests/s, planned utilization is 80%, so "
@@ -81,7 +81,7 @@ TEST_CASE("explanation: each stage has a sentence and a JSON member") {
         "replicas. Limit: 5 replicas, because the GPU budget is exhausted. Engine 7 (rank 1) "
         "is overloaded while most others are not. Engine 8 (rank 0) is much slower than the others.");
     std::string json;
-    wire::append_explanation_json(json, at_seconds(5.0), report);
+    explain::append_explanation_json(json, at_seconds(5.0), report);
     CHECK(json.find(R"("stages":{"demand":{"basis":"recurrence","load":2.5,"forecast":4.5,"horizon_s":120,)"
                     R"("traffic_disagrees":false},"capacity":{"bottleneck":"itl","utilization":0.8,)"
                     R"("attainment":0.99,"attainment_source":"estimated"},)"
@@ -96,7 +96,7 @@ TEST_CASE("explanation: each stage has a sentence and a JSON member") {
 TEST_CASE("explanation: stages without data say so") {
     DiagnosticsReport report;
     report.why.role.decode.emplace().stages.emplace();
-    CHECK(wire::explanation_of(Role::decode, report)
+    CHECK(explain::explanation_of(Role::decode, report)
               .starts_with("0 ready. Demand: the load is unknown. Capacity: unknown."));
 }
 
@@ -104,7 +104,7 @@ TEST_CASE("explanation: a hold names its deadline only if it ends then") {
     DiagnosticsReport report = quiet_tick();
     const auto conclusion = [&report](Reason reason) {
         report.holds = {{Role::decode, reason, at_seconds(5.0), at_seconds(65.0)}};
-        return wire::conclusion_of(Role::decode, report, {false, at_seconds(25.0)});
+        return explain::conclusion_of(Role::decode, report, {false, at_seconds(25.0)});
     };
     CHECK(conclusion(Reason::decision_pending).ends_with("the scheduler answers, or in about 40 s."));
     CHECK(conclusion(Reason::budget_capped) ==
@@ -123,7 +123,7 @@ TEST_CASE("explanation: the detail of a change gives its cause") {
     why.target = Millis{20.0};
     why.load_reason = Reason::scale_up;
     const auto detail = [&why](std::int64_t target) {
-        return wire::change_detail(Role::decode, why, Replicas{target});
+        return explain::change_detail(Role::decode, why, Replicas{target});
     };
     CHECK(detail(3) == "scale_up");  // the classic policy, for another cause than the ITL
     CHECK(detail(1) == "ITL 8.9 <= 20 ms");
@@ -153,7 +153,7 @@ TEST_CASE("explanation: a bound that moves the count further than the load does 
     s.capacity.utilization = 0.8;
     const auto detail = [&](std::int64_t target, Reason bound) {
         s.limit = {Replicas{target}, bound};
-        return wire::change_detail(Role::decode, why, Replicas{target});
+        return explain::change_detail(Role::decode, why, Replicas{target});
     };
     s.recommend = s.hold = {Replicas{6}, Reason::scale_up};
     CHECK(detail(9, Reason::minimum_applied) == "the minimum replica count applies");

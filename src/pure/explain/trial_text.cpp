@@ -1,11 +1,11 @@
-#include "wire/step/trial_text.hpp"
+#include "explain/trial_text.hpp"
 
 #include <algorithm>
 
 #include "core/plural.hpp"
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 namespace {
 
@@ -28,7 +28,7 @@ std::string likely_limit(Symptom symptom) {
 
 std::string next_trial_sentence(TimePoint retry_at, std::optional<TimePoint> now) {
     return " Dynaplan will try more replicas again if this gets clearly worse" +
-           (now ? ", or " + in_about(retry_at, *now) : "") + ".";
+           (now ? ", or " + wire::in_about(retry_at, *now) : "") + ".";
 }
 
 }  // namespace
@@ -46,15 +46,15 @@ std::string_view symptom_noun(Symptom symptom) {
 
 std::string symptom_clause(Symptom symptom, double level) {
     switch (symptom) {
-        case Symptom::rejections: return percent(level) + " of the requests are rejected";
+        case Symptom::rejections: return wire::percent(level) + " of the requests are rejected";
         case Symptom::queue:
-            return brief(level) + (brief(level) == "1" ? " request waits" : " requests wait") +
+            return wire::brief(level) + (wire::brief(level) == "1" ? " request waits" : " requests wait") +
                    " in front of the engines";
-        case Symptom::late_requests: return percent(level) + " of the served requests are late";
+        case Symptom::late_requests: return wire::percent(level) + " of the served requests are late";
         case Symptom::saturation: return "the engines run at a limit and report no queue";
         case Symptom::traffic_count: break;
     }
-    return percent(level) + " of the counted traffic does not reach the engines";
+    return wire::percent(level) + " of the counted traffic does not reach the engines";
 }
 
 std::string trial_clause(const TrialResult& trial) {
@@ -68,14 +68,14 @@ std::string trial_clause(const TrialResult& trial) {
 std::string trial_sentence(const TrialResult& trial) { return "Trial: " + trial_clause(trial) + "."; }
 
 std::string learned_limit_clause(double share) {
-    return "a replica serves only " + percent(share) + " of its modelled capacity";
+    return "a replica serves only " + wire::percent(share) + " of its modelled capacity";
 }
 
 std::optional<std::string> long_prompts_finding(const DemandResult& demand) {
     if (!demand.long_prompt_share || !demand.long_prompt_tokens) return std::nullopt;
     return "Long prompts miss the TTFT target even on an idle replica: about " +
-           brief(100.0 * *demand.long_prompt_share, 1.0) + "% of the prompts have more than " +
-           brief(*demand.long_prompt_tokens) +
+           wire::brief(100.0 * *demand.long_prompt_share, 1.0) + "% of the prompts have more than " +
+           wire::brief(*demand.long_prompt_tokens) +
            " uncached tokens. Raise ttft, lower ttft_percentile, or serve them from another deployment.";
 }
 
@@ -101,4 +101,4 @@ std::string baselines_conclusion(std::span<const BaselineResult> baselines, std:
     return " Scaling does not help with " + symptoms + "." + next_trial_sentence(retry_at, now);
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

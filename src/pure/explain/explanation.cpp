@@ -1,20 +1,20 @@
-#include "wire/step/explanation.hpp"
+#include "explain/explanation.hpp"
 
 #include <algorithm>
 #include <cmath>
 
 #include "core/plural.hpp"
+#include "explain/margin_text.hpp"
+#include "explain/pool_text.hpp"
+#include "explain/reason_text.hpp"
+#include "explain/schedule_text.hpp"
+#include "explain/trial_text.hpp"
+#include "wire/base/figures.hpp"
 #include "wire/base/json_units.hpp"
 #include "wire/base/json_writer.hpp"
-#include "wire/step/figures.hpp"
 #include "wire/step/json_effect.hpp"
-#include "wire/step/margin_text.hpp"
-#include "wire/step/pool_text.hpp"
-#include "wire/step/reason_text.hpp"
-#include "wire/step/schedule_text.hpp"
-#include "wire/step/trial_text.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 namespace {
 
@@ -37,13 +37,13 @@ std::string load_part(Role role, const RoleWhy& y) {
     if (y.estimate_max && y.estimate_min && y.target && y.threshold) {
         const bool one = *y.estimate_max == *y.estimate_min;
         out += "; " + latency_name(role) + " is estimated at " +
-               (one ? brief(*y.estimate_max)
-                    : brief(y.estimate_min->count()) + " to " + brief(*y.estimate_max)) +
+               (one ? wire::brief(*y.estimate_max)
+                    : wire::brief(y.estimate_min->count()) + " to " + wire::brief(*y.estimate_max)) +
                " on " + std::to_string(y.engines) + (y.engines == 1 ? " engine" : " engines") +
-               ": scales up when all are above " + brief(*y.target) + ", down when all are below " +
-               brief(*y.threshold) + " and the remaining engines can handle the load";
+               ": scales up when all are above " + wire::brief(*y.target) + ", down when all are below " +
+               wire::brief(*y.threshold) + " and the remaining engines can handle the load";
     }
-    if (y.best_reachable) out += "; an idle engine already takes " + brief(*y.best_reachable);
+    if (y.best_reachable) out += "; an idle engine already takes " + wire::brief(*y.best_reachable);
     if (y.engines_left_out > 0)
         out += "; " + pluralized(y.engines_left_out, "engine") + " excluded as silent or stuck";
     if (y.engines_untrusted > 0)
@@ -57,8 +57,8 @@ std::string throughput_part(const RoleWhy& y) {
     std::string out = " Throughput scaling: " + std::string{to_string(*y.throughput_reason)};
     if (y.throughput_desired) out += ", recommends " + replicas(*y.throughput_desired);
     if (y.demand_rps && y.engine_rps && *y.engine_rps > 0.0) {
-        out += "; " + brief(*y.demand_rps) + " requests/s are forecast, and engine capacity is " +
-               brief(*y.engine_rps) + " requests/s before burst headroom";
+        out += "; " + wire::brief(*y.demand_rps) + " requests/s are forecast, and engine capacity is " +
+               wire::brief(*y.engine_rps) + " requests/s before burst headroom";
     }
     return out + ".";
 }
@@ -113,7 +113,7 @@ std::string end_of(const ReasonText& text, std::optional<TimePoint> deadline = {
                    std::optional<TimePoint> now = {}) {
     if (text.end.empty()) return "";
     return " This ends when " + std::string{text.end} +
-           (text.expires && deadline && now ? ", or " + in_about(*deadline, *now) : "") + ".";
+           (text.expires && deadline && now ? ", or " + wire::in_about(*deadline, *now) : "") + ".";
 }
 
 ReasonText text_of_reason(Reason reason, const RoleWhy& y) {
@@ -124,8 +124,8 @@ ReasonText text_of_reason(Reason reason, const RoleWhy& y) {
 std::string end_of_wait(const RoleWhy& y, std::optional<Reason> reason, std::optional<TimePoint> now) {
     if (!y.stages || !y.stages->scale_down_at || !now)
         return reason ? end_of(text_of_reason(*reason, y)) : "";
-    return " If the load stays low, the earliest scale-down is " + in_about(*y.stages->scale_down_at, *now) +
-           ".";
+    return " If the load stays low, the earliest scale-down is " +
+           wire::in_about(*y.stages->scale_down_at, *now) + ".";
 }
 
 // The load and the request rate are means over different windows, so after a change they differ.
@@ -133,28 +133,29 @@ std::string rate_of_load(const RoleWhy& y, double load) {
     if (!y.demand_rps || !y.engine_rps) return "";
     constexpr double equal_share = 0.05;
     const double rps = load * *y.engine_rps;
-    std::string arrivals = " (" + brief(*y.demand_rps) + " requests/s)";
+    std::string arrivals = " (" + wire::brief(*y.demand_rps) + " requests/s)";
     if (std::abs(rps - *y.demand_rps) <= equal_share * rps) return arrivals;
-    return ", the work of " + brief(rps) + " requests/s as a mean over up to 2 minutes, " +
+    return ", the work of " + wire::brief(rps) + " requests/s as a mean over up to 2 minutes, " +
            "which differs from the arrivals within policy.averages_window_s" + arrivals;
 }
 
 std::string demand_sentence(const RoleWhy& y, const Stages& s) {
     const DemandResult& demand = s.demand;
     const bool from_traffic = demand.basis == DemandBasis::traffic;
-    std::string out = " Demand: the load is " + (demand.load ? brief(*demand.load) + " replicas" : "unknown");
+    std::string out =
+        " Demand: the load is " + (demand.load ? wire::brief(*demand.load) + " replicas" : "unknown");
     if (demand.load && !from_traffic) out += rate_of_load(y, *demand.load);
     if (from_traffic && y.demand_rps) {
-        out += ", and traffic metrics forecast " + brief(*y.demand_rps) + " requests/s";
+        out += ", and traffic metrics forecast " + wire::brief(*y.demand_rps) + " requests/s";
     } else if (demand.forecast) {
-        out += ", and the forecast for the next " + brief(demand.horizon.count()) + " s is " +
-               brief(*demand.forecast) + ", based on " + source_of(demand.basis) + margin_clauses(s);
+        out += ", and the forecast for the next " + wire::brief(demand.horizon.count()) + " s is " +
+               wire::brief(*demand.forecast) + ", based on " + source_of(demand.basis) + margin_clauses(s);
     }
     if (demand.waiting > 0.0)
         out += "; " + pluralized(std::llround(*demand.waiting), "request") + " waiting in the frontend";
     if (demand.rejected_rps > 0.0)
         out += (demand.rejected_at_engines ? "; the engines reject or lose " : "; the frontend rejects ") +
-               brief(*demand.rejected_rps) + " requests/s";
+               wire::brief(*demand.rejected_rps) + " requests/s";
     if (demand.traffic_disagrees) out += "; traffic metrics contradict the engines and are ignored";
     return out + ".";
 }
@@ -170,15 +171,15 @@ std::string capacity_sentence(const RoleWhy& y, const Stages& s) {
     const CapacityResult& capacity = s.capacity;
     if (!y.engine_rps && !capacity.utilization && !y.best_reachable) return " Capacity: unknown.";
     std::string out = " Capacity: " + capacity_clause(y, capacity);
-    if (capacity.utilization) out += ", planned utilization is " + percent(*capacity.utilization);
-    if (const auto need = need_of(s)) out += ", so the forecast needs " + brief(*need) + " replicas";
+    if (capacity.utilization) out += ", planned utilization is " + wire::percent(*capacity.utilization);
+    if (const auto need = need_of(s)) out += ", so the forecast needs " + wire::brief(*need) + " replicas";
     if (capacity.learned_limit)
         out += "; a trial showed that " + learned_limit_clause(*capacity.learned_limit) +
                ", which the utilization includes";
     out += gain_clause(s);
     if (capacity.attainment && capacity.attainment_source == AttainmentSource::estimated)
-        out += "; estimated SLO attainment over about 10 minutes is " + percent(*capacity.attainment);
-    if (y.best_reachable) out += "; an idle replica misses the target, at " + brief(*y.best_reachable);
+        out += "; estimated SLO attainment over about 10 minutes is " + wire::percent(*capacity.attainment);
+    if (y.best_reachable) out += "; an idle replica misses the target, at " + wire::brief(*y.best_reachable);
     return out + ".";
 }
 
@@ -188,12 +189,13 @@ std::string outcomes_sentence(const CapacityResult& capacity, const std::optiona
                "engines. To measure it, set traffic.scrape_urls to the frontend's metrics page.";
     }
     if (!m || !m->attainment) return "";
-    std::string out = " Outcomes: measured SLO attainment is " + percent(*m->attainment) +
+    std::string out = " Outcomes: measured SLO attainment is " + wire::percent(*m->attainment) +
                       " of the deployment's " + pluralized(std::llround(m->requests), "request") +
-                      " in the last " + brief(m->window.count()) + " s";
+                      " in the last " + wire::brief(m->window.count()) + " s";
     if (capacity.estimated_attainment)
         out +=
-            " (the estimate for this role over 10 minutes: " + percent(*capacity.estimated_attainment) + ")";
+            " (the estimate for this role over 10 minutes: " + wire::percent(*capacity.estimated_attainment) +
+            ")";
     out += mean_latencies(*m, ", ");
     if (const std::string range = attainment_range(*m); !range.empty())
         out += "; histograms do not show single requests, so the true attainment may be " + range;
@@ -219,9 +221,9 @@ std::string stage_sentence(const std::string& name, const Stages& s, const Stage
 
 std::string breach_text(const EngineBreach& breach) {
     // A breach triggers a tick as soon as it begins, so the two are often close.
-    const double digits = brief(breach.value) == brief(breach.limit) ? 6.0 : 3.0;
-    const std::string value = brief(breach.value, digits);
-    const std::string limit = ", above the limit of " + brief(breach.limit, digits);
+    const double digits = wire::brief(breach.value) == wire::brief(breach.limit) ? 6.0 : 3.0;
+    const std::string value = wire::brief(breach.value, digits);
+    const std::string limit = ", above the limit of " + wire::brief(breach.limit, digits);
     if (breach.kind == BreachKind::queue) return value + " queued requests" + limit;
     return (breach.kind == BreachKind::itl ? "an ITL of " : "an expected TTFT of ") + value + " ms" + limit +
            " ms";
@@ -255,8 +257,8 @@ std::vector<std::string> lines_of(Role role, const RoleWhy& y, const Diagnostics
     }
     const Stages& s = *y.stages;
     if (y.estimate_max && y.target) {
-        lines.back() += " " + latency_name(role) + " is estimated at " + brief(*y.estimate_max) +
-                        " now; the target is " + brief(*y.target) + ".";
+        lines.back() += " " + latency_name(role) + " is estimated at " + wire::brief(*y.estimate_max) +
+                        " now; the target is " + wire::brief(*y.target) + ".";
     }
     add(demand_sentence(y, s) + margin_advice(s));
     add(tuning_sentences(s));
@@ -271,7 +273,7 @@ std::vector<std::string> lines_of(Role role, const RoleWhy& y, const Diagnostics
     add(recommend_sentence(s) + (s.recommend.replicas != s.hold.replicas ? held : ""));
     add(stage_sentence("Stabilize", s, s.stabilize, &s.recommend));
     if (report.shrink_after)
-        lines.back() += " The scale-down window is " + brief(report.shrink_after->count()) + " s.";
+        lines.back() += " The scale-down window is " + wire::brief(report.shrink_after->count()) + " s.";
     add(stage_sentence("Hold", s, s.hold, &s.stabilize));
     for (std::string& line : pool_lines(s)) lines.push_back(std::move(line));
     add(stage_sentence("Limit", s, s.limit, &s.hold));
@@ -293,7 +295,7 @@ std::string held_sentence(const Hold& hold, const RoleWhy& y) {
 }
 
 std::string rates_text(double demand_rps, double engine_rps) {
-    return brief(demand_rps) + " req/s at " + brief(engine_rps) + " each";
+    return wire::brief(demand_rps) + " req/s at " + wire::brief(engine_rps) + " each";
 }
 
 std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bool grows) {
@@ -312,19 +314,19 @@ std::string pipeline_detail(const RoleWhy& y, const Stages& s, Replicas from, bo
     const bool has_figures = reason == Reason::floor_applied || reason == Reason::scale;
     if (!cause.empty() && !has_figures && (grows || asked >= from)) return std::string{cause};
     if (s.demand.basis == DemandBasis::traffic && y.demand_rps && y.engine_rps)
-        return "traffic metrics forecast " + brief(*y.demand_rps) + " requests/s, and a replica serves " +
-               brief(*y.engine_rps);
+        return "traffic metrics forecast " + wire::brief(*y.demand_rps) +
+               " requests/s, and a replica serves " + wire::brief(*y.engine_rps);
     if (!s.demand.forecast || !s.capacity.utilization) return "based on " + source_of(s.demand.basis);
-    return "forecast load of " + brief(*s.demand.forecast) + " replicas, at " +
-           percent(*s.capacity.utilization) + " utilization" +
+    return "forecast load of " + wire::brief(*s.demand.forecast) + " replicas, at " +
+           wire::percent(*s.capacity.utilization) + " utilization" +
            (s.demand.basis == DemandBasis::measured ? "" : ", based on " + source_of(s.demand.basis));
 }
 
 std::string classic_detail(Role role, const RoleWhy& y, bool grows) {
     std::string out;
     if (y.estimate_max && y.target && grows == (*y.estimate_max > *y.target))
-        out = latency_name(role) + " " + brief(y.estimate_max->count()) + (grows ? " > " : " <= ") +
-              brief(*y.target);
+        out = latency_name(role) + " " + wire::brief(y.estimate_max->count()) + (grows ? " > " : " <= ") +
+              wire::brief(*y.target);
     if (y.demand_rps && y.engine_rps)
         out += (out.empty() ? "" : ", ") + rates_text(*y.demand_rps, *y.engine_rps);
     return out.empty() ? std::string{to_string(y.load_reason.value_or(Reason::scale))} : out;
@@ -342,7 +344,7 @@ std::string hold_sentence(const Hold& hold, const RoleWhy& y, bool scaling, std:
 std::string idle_sentence(const ExplanationContext& context) {
     return ", because the fleet is idle. A request wakes it through " + context.wakes_on + ". " +
            (context.quiet_for
-                ? "The last one came " + brief(std::round(context.quiet_for->count())) + " s ago."
+                ? "The last one came " + wire::brief(std::round(context.quiet_for->count())) + " s ago."
                 : "None has come since the planner started.");
 }
 
@@ -369,23 +371,23 @@ std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count,
 std::string capacity_clause(const RoleWhy& y, const CapacityResult& capacity) {
     std::string out = "a replica is limited by " + resource_of(capacity.bottleneck);
     if (!y.engine_rps) return out;
-    out += " to " + brief(*y.engine_rps) + " requests/s";
+    out += " to " + wire::brief(*y.engine_rps) + " requests/s";
     if (!capacity.extrapolated_from) return out;
-    out += " (extrapolated from mean batches of up to " + brief(*capacity.extrapolated_from);
+    out += " (extrapolated from mean batches of up to " + wire::brief(*capacity.extrapolated_from);
     if (capacity.rps_min && capacity.rps_max)
-        out += "; between " + brief(*capacity.rps_min) + " and " + brief(*capacity.rps_max);
+        out += "; between " + wire::brief(*capacity.rps_min) + " and " + wire::brief(*capacity.rps_max);
     return out + ")";
 }
 
 std::string mean_latencies(const MeasuredOutcomes& m, const std::string& separator) {
     constexpr double wide_factor = 1.05;
     std::string out;
-    if (m.ttft) out += separator + "mean TTFT is " + brief(*m.ttft);
+    if (m.ttft) out += separator + "mean TTFT is " + wire::brief(*m.ttft);
     if (const auto departed = std::llround(m.departed.value_or(0.0)); m.ttft && departed > 0)
         out += " (without " + pluralized(departed, "client") + " that gave up waiting)";
-    if (m.itl) out += separator + "mean ITL is " + brief(*m.itl);
+    if (m.itl) out += separator + "mean ITL is " + wire::brief(*m.itl);
     if (m.itl && m.itl_max && *m.itl_max > wide_factor * *m.itl)
-        out += " (up to " + brief(*m.itl_max) + " if preempted requests are still waiting)";
+        out += " (up to " + wire::brief(*m.itl_max) + " if preempted requests are still waiting)";
     return out;
 }
 
@@ -393,7 +395,7 @@ std::string attainment_range(const MeasuredOutcomes& m) {
     constexpr double wide_range = 0.1;
     const double least = m.attainment_min.value_or(1.0);
     const double most = m.attainment_max.value_or(0.0);
-    return most > least + wide_range ? percent(least) + " to " + percent(most) : "";
+    return most > least + wide_range ? wire::percent(least) + " to " + wire::percent(most) : "";
 }
 
 std::string missing_capability_text(Role role, const RoleWhy& y) {
@@ -473,12 +475,12 @@ std::string change_detail(Role role, const RoleWhy& y, Replicas target) {
 
 void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsReport& report,
                              const ExtraMembers& extra) {
-    JsonWriter w{out};
+    wire::JsonWriter w{out};
     w.begin_object().member("t", seconds_of(at)).key("roles").begin_object();
     for (const Role role : all_roles) {
         if (!report.why.role[role]) continue;
         std::string why;
-        append_role_why_json(why, *report.why.role[role]);
+        wire::append_role_why_json(why, *report.why.role[role]);
         w.key(to_string(role)).begin_object().member("text", explanation_of(role, report, at));
         if (extra) extra(w, role);
         w.key("why").raw(why).end_object();
@@ -487,8 +489,8 @@ void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsRe
     if (extra) extra(w, std::nullopt);
     w.key("holds");
     std::string holds;
-    append_holds_json(holds, report.holds);
+    wire::append_holds_json(holds, report.holds);
     w.raw(holds).end_object();
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

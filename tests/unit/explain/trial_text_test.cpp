@@ -1,5 +1,5 @@
 // Margins, safety limits, trials and baselines in the explanation and in JSON.
-#include "wire/step/trial_text.hpp"
+#include "explain/trial_text.hpp"
 
 #include <array>
 #include <string>
@@ -8,12 +8,12 @@
 
 #include <doctest/doctest.h>
 
-#include "wire/step/explanation.hpp"
+#include "explain/explanation.hpp"
+#include "explain/reason_text.hpp"
 #include "wire/step/json_effect.hpp"
 #include "wire/step/json_effect_reader.hpp"
-#include "wire/step/reason_text.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 namespace {
 
@@ -59,13 +59,13 @@ struct SteadyRole {
     }
     [[nodiscard]] std::string json() const {
         std::string line;
-        append_effect_json(line, Effect{now, report});
+        wire::append_effect_json(line, Effect{now, report});
         return line;
     }
 };
 
 Stages stages_read_from(const std::string& line) {
-    const auto effect = EffectLineReader{}.read(line);
+    const auto effect = wire::EffectLineReader{}.read(line);
     REQUIRE(effect.has_value());
     return std::get<DiagnosticsReport>(effect->body).why.role.decode.value().stages.value();
 }
@@ -313,7 +313,7 @@ TEST_CASE_FIXTURE(SteadyRole, "trials: JSON has the members that are set, and th
     stages.trial = TrialResult{Symptom::traffic_count, 0.5, Replicas{2}};
     std::string line = json();
     std::string rewritten;
-    append_stages_json(rewritten, stages_read_from(line));
+    wire::append_stages_json(rewritten, stages_read_from(line));
     for (const char* members :
          {R"("basis":"bursts")",
           R"("margin":1.75,"margin_parts":{"drift":0.25,"rises":1,"losses":0.5,"error":0},"burst_floor":3.5)",
@@ -329,4 +329,4 @@ TEST_CASE_FIXTURE(SteadyRole, "trials: JSON has the members that are set, and th
     CHECK(stages_read_from(line).trial.has_value());
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

@@ -1,10 +1,10 @@
-#include "wire/step/reason_text.hpp"
+#include "explain/reason_text.hpp"
 
 #include <algorithm>
 
 #include "core/plural.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 namespace {
 
@@ -222,4 +222,4 @@ std::string safety_change(const SafetyResult& safety, Replicas decided) {
     return "changed " + change + ", because " + std::string{safety_cause(safety.limit)} + ".";
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

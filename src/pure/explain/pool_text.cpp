@@ -1,10 +1,10 @@
-#include "wire/step/pool_text.hpp"
+#include "explain/pool_text.hpp"
 
 #include "core/plural.hpp"
+#include "wire/base/figures.hpp"
 #include "wire/base/json_nearest.hpp"
-#include "wire/step/figures.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 namespace {
 
@@ -13,17 +13,17 @@ std::string pool_line(const PoolResult& pool) {
     if (pool.ready != pool.replicas) out += " (" + std::to_string(pool.ready.count()) + " ready)";
     out += ", because " + std::string{pool_cause(pool)} + ".";
     if (pool.replica_rps) {
-        out += " A replica serves " + brief(*pool.replica_rps) + " requests/s";
+        out += " A replica serves " + wire::brief(*pool.replica_rps) + " requests/s";
         if (pool.price_per_million_tokens)
-            out += ", at a cost of " + brief(*pool.price_per_million_tokens) + " per million tokens";
+            out += ", at a cost of " + wire::brief(*pool.price_per_million_tokens) + " per million tokens";
         out += ".";
     } else if (pool.reason != PoolReason::too_slow) {
         out += " Its speed is not measured yet.";
     }
-    if (pool.startup) out += " It starts in " + brief(pool.startup->count()) + " s.";
+    if (pool.startup) out += " It starts in " + wire::brief(pool.startup->count()) + " s.";
     constexpr double least_losses_per_day = 0.05;
     if (pool.losses_per_day >= least_losses_per_day)
-        out += " It has lost replicas lately, and the plan assumes " + brief(*pool.losses_per_day) +
+        out += " It has lost replicas lately, and the plan assumes " + wire::brief(*pool.losses_per_day) +
                " losses a day.";
     return out;
 }
@@ -58,7 +58,7 @@ std::vector<std::string> pool_lines(const Stages& s) {
         price += pool.price.value_or(0.0) * static_cast<double>(paid.count());
     }
     std::string mix = "Mix: " + pluralized(s.limit.replicas.count(), "replica") + " in all";
-    if (s.pools.front().price) mix += ", at a cost of " + brief(price) + " an hour";
+    if (s.pools.front().price) mix += ", at a cost of " + wire::brief(price) + " an hour";
     mix += s.reference_pool.empty() ? "."
                                     : ". The stages above count replicas of pool " + s.reference_pool + ".";
     std::vector<std::string> lines{mix};
@@ -95,8 +95,9 @@ std::string obstacle_finding(const ObstacleResult& obstacle) {
         out += (out.empty() ? "" : ", and ") + pluralized(obstacle.disrupted.count(), "replica") +
                " will be removed";
     if (out.empty()) out = "Scaling does not take effect";
-    if (!obstacle.cause.empty()) out += " (" + printable_ascii(obstacle.cause.substr(0, longest_cause)) + ")";
+    if (!obstacle.cause.empty())
+        out += " (" + wire::printable_ascii(obstacle.cause.substr(0, longest_cause)) + ")";
     return (obstacle.pool.empty() ? "" : "Pool " + obstacle.pool + ": ") + out + ".";
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

@@ -7,7 +7,7 @@
 
 #include "core/stages.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 // Why a pool has its count, as a clause.
 [[nodiscard]] std::string_view pool_cause(const PoolResult&);
@@ -20,4 +20,4 @@ namespace dynaplan::wire {
 // One sentence with the counts and the cause.
 [[nodiscard]] std::string obstacle_finding(const ObstacleResult&);
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

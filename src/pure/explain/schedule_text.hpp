@@ -6,9 +6,9 @@
 
 #include "core/stages.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 [[nodiscard]] std::string schedule_sentence(const std::optional<ScheduleResult>&);
 [[nodiscard]] std::string schedule_maximum_sentence(const std::optional<ScheduleResult>&);
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

@@ -12,8 +12,10 @@
 #include "core/units.hpp"
 
 namespace dynaplan::wire {
-
 class JsonWriter;
+}
+
+namespace dynaplan::explain {
 
 // The stages and holds of a role in one line. With `now`, it says how long each wait lasts.
 [[nodiscard]] std::string explanation_of(Role, const DiagnosticsReport&, std::optional<TimePoint> now = {});
@@ -44,11 +46,11 @@ struct ExplanationContext {
 [[nodiscard]] std::vector<std::string> stage_findings(const Stages&, std::optional<TimePoint> now);
 
 // Writes further members of a role, or of the whole explanation if no role is given.
-using ExtraMembers = std::function<void(JsonWriter&, std::optional<Role>)>;
+using ExtraMembers = std::function<void(wire::JsonWriter&, std::optional<Role>)>;
 
 // {"t": ..., "roles": {"decode": {"text": ..., "why": {...}}}, "holds": [...]}. `at` is the time of the
 // report.
 void append_explanation_json(std::string& out, TimePoint at, const DiagnosticsReport&,
                              const ExtraMembers& = {});
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

@@ -1,12 +1,12 @@
-#include "wire/step/margin_text.hpp"
+#include "explain/margin_text.hpp"
 
 #include <algorithm>
 #include <cmath>
 
 #include "core/plural.hpp"
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 namespace {
 
@@ -22,7 +22,7 @@ bool has_earlier_parts(const DemandResult& demand) {
 std::string margin_parts_text(const MarginParts& parts) {
     std::string out;
     const auto add = [&out](double load, const char* cause) {
-        if (load > min_visible_load) out += (out.empty() ? " (" : ", ") + brief(load) + cause;
+        if (load > min_visible_load) out += (out.empty() ? " (" : ", ") + wire::brief(load) + cause;
     };
     add(parts.drift, " for drift");
     add(parts.rises, " after missed rises");
@@ -32,7 +32,7 @@ std::string margin_parts_text(const MarginParts& parts) {
 
 std::string margin_cause(const DemandResult& demand) {
     if (demand.forecast_error)
-        return " (the gain times a mean forecast error of " + percent(*demand.forecast_error) + ")";
+        return " (the gain times a mean forecast error of " + wire::percent(*demand.forecast_error) + ")";
     return demand.margin_parts ? margin_parts_text(*demand.margin_parts) : " for rises and lost replicas";
 }
 
@@ -62,9 +62,9 @@ const char* forecast_clause(ForecastKind kind) {
 std::string margin_clauses(const Stages& s) {
     std::string out;
     if (const double margin = s.demand.margin.value_or(0.0); margin > min_visible_load)
-        out = ", with a margin of " + brief(margin) + (s.tuning ? "" : margin_cause(s.demand));
+        out = ", with a margin of " + wire::brief(margin) + (s.tuning ? "" : margin_cause(s.demand));
     if (const double floor = s.demand.burst_floor.value_or(0.0); floor > min_visible_load && !s.tuning)
-        out += "; recurring bursts keep the forecast at " + brief(floor) + " or more";
+        out += "; recurring bursts keep the forecast at " + wire::brief(floor) + " or more";
     return out;
 }
 
@@ -72,18 +72,18 @@ std::string tuning_sentences(const Stages& s) {
     if (!s.tuning) return "";
     const Tuning& tuning = *s.tuning;
     std::string out = " Tuning: Dynaplan plans for the highest load of the last " +
-                      rounded_time(tuning.window) + forecast_clause(tuning.forecast);
-    if (tuning.margin > 0.0) out += ", plus " + percent(tuning.margin);
+                      wire::rounded_time(tuning.window) + forecast_clause(tuning.forecast);
+    if (tuning.margin > 0.0) out += ", plus " + wire::percent(tuning.margin);
     if (tuning.minimum > Replicas{0})
         out += ", and keeps at least " + pluralized(tuning.minimum.count(), "replica");
     // Rounding must not turn a miss of the setting into a hit.
     constexpr double parts = 1000.0;
-    out += ". Over the last " + rounded_time(tuning.tested) + ", this would have met the targets for " +
-           percent(std::floor(tuning.attainment * parts + 1e-6) / parts) +
-           " of the requests with an average of " + brief(tuning.replicas) + " replicas.";
+    out += ". Over the last " + wire::rounded_time(tuning.tested) + ", this would have met the targets for " +
+           wire::percent(std::floor(tuning.attainment * parts + 1e-6) / parts) +
+           " of the requests with an average of " + wire::brief(tuning.replicas) + " replicas.";
     if (tuning.reaches_setting) return out;
     if (!tuning.replicas_to_reach) return out + " No other tuning would have reached slo_attainment either.";
-    const std::string other = brief(*tuning.replicas_to_reach) + " replicas.";
+    const std::string other = wire::brief(*tuning.replicas_to_reach) + " replicas.";
     if (*tuning.replicas_to_reach > tuning.replicas)
         return out + " Reaching slo_attainment would have taken " + other;
     return out + " In hindsight, another tuning would have reached slo_attainment with " + other +
@@ -97,22 +97,23 @@ std::string reserve_sentences(const Stages& s) {
     const bool by_minimum = s.demand.basis == DemandBasis::bursts;
     if (!by_minimum && (tuning.minimum > Replicas{0} || s.demand.margin.value_or(0.0) < 1.0)) return "";
     return (by_minimum ? " The tuning keeps at least " + pluralized(tuning.minimum.count(), "replica")
-                       : " The tuning keeps a margin of " + percent(tuning.margin)) +
-           " for bursts, the last of which came " + rounded_time(*tuning.since_burst) +
-           " ago. Unless another comes, this ends within about " + rounded_time(*tuning.reserve_lasts) +
+                       : " The tuning keeps a margin of " + wire::percent(tuning.margin)) +
+           " for bursts, the last of which came " + wire::rounded_time(*tuning.since_burst) +
+           " ago. Unless another comes, this ends within about " + wire::rounded_time(*tuning.reserve_lasts) +
            ". If they were tests, leave them out with dynaplan forget.";
 }
 
 std::string left_out_sentence(const Stages& s) {
     if (!s.tuning || !s.tuning->left_out_for) return "";
-    return " The load of the next " + rounded_time(*s.tuning->left_out_for) + " is left out of the tuning.";
+    return " The load of the next " + wire::rounded_time(*s.tuning->left_out_for) +
+           " is left out of the tuning.";
 }
 
 std::string gain_clause(const Stages& s) {
     if (!s.capacity.gain || s.tuning) return "";
     return std::string{"; the error budget's gain on "} +
            (has_earlier_parts(s.demand) ? "drift and headroom" : "the forecast error") + " is " +
-           brief(*s.capacity.gain);
+           wire::brief(*s.capacity.gain);
 }
 
 std::string margin_advice(const Stages& s) {
@@ -125,4 +126,4 @@ std::string margin_advice(const Stages& s) {
            "this.";
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain

@@ -1,10 +1,10 @@
-#include "wire/step/batch_text.hpp"
+#include "explain/batch_text.hpp"
 
 #include <algorithm>
 
-#include "wire/step/figures.hpp"
+#include "wire/base/figures.hpp"
 
-namespace dynaplan::wire {
+namespace dynaplan::explain {
 
 namespace {
 
@@ -26,11 +26,12 @@ std::string fault_text(const DispatcherResult& d) {
 }
 
 std::string deadline_text(const DispatcherResult& d, Seconds left) {
-    const std::string out = left > Seconds{0.0} ? "will miss its deadline in " + rounded_time(left) + "."
-                                                : "has missed its deadline, and gets only spare capacity.";
-    return out + (d.ends_in
-                      ? " At the present load, its backlog ends in about " + rounded_time(*d.ends_in) + "."
-                      : " Its end cannot be estimated at the present load.");
+    const std::string out = left > Seconds{0.0}
+                                ? "will miss its deadline in " + wire::rounded_time(left) + "."
+                                : "has missed its deadline, and gets only spare capacity.";
+    return out + (d.ends_in ? " At the present load, its backlog ends in about " +
+                                  wire::rounded_time(*d.ends_in) + "."
+                            : " Its end cannot be estimated at the present load.");
 }
 
 std::string spare_text(const BatchResult& batch) {
@@ -80,4 +81,4 @@ bool has_batch_requests(const BatchResult& batch) {
     return std::ranges::any_of(batch.dispatchers, [](const DispatcherResult& d) { return d.in_flight > 0; });
 }
 
-}  // namespace dynaplan::wire
+}  // namespace dynaplan::explain
