@@ -91,11 +91,11 @@ subdir('score')
 backtest_table = executable('backtest_table', 'score/backtest_table.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: [score_deps, backtest_dep], build_by_default: false)
 earlier_fleet_table = executable('earlier_fleet_table', 'score/earlier_fleet_table.cpp', include_directories: include_directories('.'),
-  link_with: score_lib, dependencies: [score_deps, usage_dep], build_by_default: false)
+  link_with: score_lib, dependencies: [score_deps, estimate_dep], build_by_default: false)
 batch_table = executable('batch_table', 'score/batch_table.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: score_deps, build_by_default: false)
 readme_ledgers = executable('readme_ledgers', 'tools/readme_ledgers.cpp', include_directories: include_directories('.'),
-  link_with: score_lib, dependencies: [score_deps, usage_dep], build_by_default: false)
+  link_with: score_lib, dependencies: [score_deps, estimate_dep], build_by_default: false)
 backtest_bench = executable('backtest_bench', 'bench/backtest_bench.cpp', dependencies: [backtest_dep, sim_dep, fmt_dep], build_by_default: false)
 predictor_bench = executable('predictor_bench', 'bench/predictor_bench.cpp', include_directories: include_directories('.'),
   dependencies: [unattended_dep, fmt_dep], build_by_default: false)

@@ -36,8 +36,8 @@ PURE = {
     "replay": {"plan", "budget", "decision", "wire", "core"},
     "report": {"plan", "model", "wire", "core", "explain"},
     "backtest": {"forecast", "wire", "core"},
-    "usage": {"backtest", "wire", "core"},
-    "estimate": {"usage", "plan", "model", "backtest", "wire", "core", "engines"},
+    "ledger": {"backtest", "wire", "core"},
+    "estimate": {"ledger", "plan", "model", "backtest", "wire", "core", "engines"},
 }
 _ADAPTER = {"port", "net", "core", "wire"}
 EDGE = {

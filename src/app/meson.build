@@ -13,7 +13,7 @@ app_config_src = files(
 )
 app_config_units = custom_target(command: unify, output: units.format('app_config').split(),
   input: app_config_src)
-app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, wire_dep, schedule_dep, usage_dep, json_dep, yaml_dep])
+app_config_lib = static_library('app_config', app_config_units, kwargs: app_settings, dependencies: [core_dep, wire_dep, schedule_dep, ledger_dep, json_dep, yaml_dep])
 app_config_dep = declare_dependency(link_with: app_config_lib, include_directories: app_root, dependencies: [core_dep, wire_dep, schedule_dep, budget_dep.partial_dependency(links: true)])
 
 app_models_units = custom_target(command: unify, output: units.format('app_models').split(),
@@ -22,7 +22,7 @@ app_models_units = custom_target(command: unify, output: units.format('app_model
 app_models_lib = static_library('app_models', app_models_units, kwargs: app_settings, dependencies: [app_config_dep, json_dep, spdlog_dep])
 app_models_dep = declare_dependency(link_with: app_models_lib, dependencies: [app_config_dep, spdlog_dep])
 
-app_uses = [app_models_dep, replay_dep, report_dep, trial_dep, usage_dep, estimate_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
+app_uses = [app_models_dep, replay_dep, report_dep, trial_dep, estimate_dep, bus_dep, connector_dep, discovery_dep, net_dep, observe_dep,
   runtime_dep, traffic_dep, spdlog_dep, json_dep, fmt_dep]
 app_serve_src = files(
   'input/mapped_segment.cpp', 'input/temporary_spool.cpp',

@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "core/text.hpp"
+#include "estimate/earlier_fleet.hpp"
+#include "estimate/summary.hpp"
 #include "score/takeover.hpp"
-#include "usage/earlier_fleet.hpp"
-#include "usage/summary.hpp"
 
 namespace dynaplan::score {
 
@@ -53,9 +53,9 @@ void run_alone(Day day, EarlierAutoscaler other, const auto& after_step) {
     }
 }
 
-usage::EarlierFleet fitted_fleet(const Tenant& tenant, const EarlierKind& kind,
-                                 const MeteredPlanner& advising) {
-    if (&kind == &measured_kind) return usage::earlier_fleet_of(advising.hours, advising.history);
+ledger::EarlierFleet fitted_fleet(const Tenant& tenant, const EarlierKind& kind,
+                                  const MeteredPlanner& advising) {
+    if (&kind == &measured_kind) return estimate::earlier_fleet_of(advising.hours, advising.history);
     backtest::History history = advising.history;
     run_alone(tenant.day, {kind, tenant.peak}, [&history](const unattended::Fleet& fleet, double now_s) {
         const auto block = history.find(backtest::block_of(now_s));
@@ -65,7 +65,7 @@ usage::EarlierFleet fitted_fleet(const Tenant& tenant, const EarlierKind& kind,
         step.gpus = static_cast<double>(fleet.target(Role::decode).count());
         step.role.decode.ready = static_cast<double>(fleet.engines(Role::decode).ready());
     });
-    return usage::earlier_fleet_of(advising.hours, history);
+    return estimate::earlier_fleet_of(advising.hours, history);
 }
 
 Figures true_figures(const Day& day, const EarlierAutoscaler& other) {
@@ -82,13 +82,13 @@ struct KindScore {
     int confidently_wrong = 0;  // by more than `close_share`, from the figure or from the ends of its range
 };
 
-void add_result(KindScore& score, const usage::Summary& summary, const Figures& truth) {
-    if (!summary.saving || !summary.chosen || summary.chosen->source != usage::BaselineSource::before) {
+void add_result(KindScore& score, const estimate::Summary& summary, const Figures& truth) {
+    if (!summary.saving || !summary.chosen || summary.chosen->source != estimate::BaselineSource::before) {
         fmt::print("not recognized\n");
         return;
     }
-    const usage::Saving& saving = *summary.saving;
-    const double true_gpu_hours = truth.cost * saving.seconds / usage::hour_s;
+    const estimate::Saving& saving = *summary.saving;
+    const double true_gpu_hours = truth.cost * saving.seconds / ledger::hour_s;
     const double ratio = saving.gpu_hours.baseline / true_gpu_hours;
     const double low = saving.gpu_hours.low / true_gpu_hours;
     const double high = saving.gpu_hours.high / true_gpu_hours;
@@ -98,7 +98,7 @@ void add_result(KindScore& score, const usage::Summary& summary, const Figures& 
     score.close += std::abs(ratio - 1.0) <= close_share ? 1 : 0;
     score.ranges += saving.is_range() ? 1 : 0;
     score.confidently_wrong += low > 1.0 + close_share || high < 1.0 - close_share ? 1 : 0;
-    const backtest::FleetRule rule = summary.chosen->rules.decode.value_or(usage::RoleBaseline{}).rule;
+    const backtest::FleetRule rule = summary.chosen->rules.decode.value_or(ledger::RoleBaseline{}).rule;
     fmt::print(
         "{:.2f} ({:.2f} to {:.2f}) at {:.1f}% for {:.1f}%; utilization {:.2f}, window {} s, {} to {} "
         "replicas\n",
@@ -131,7 +131,7 @@ void print_table(std::size_t tenants) {
             fmt::print("{}, {}: ", tenant.name, kind.name);
             add_result(
                 scores.at(i),
-                usage::summarize(scaled.hours, scaled.history, {}, {fitted_fleet(tenant, kind, advising)}),
+                estimate::summarize(scaled.hours, scaled.history, {}, {fitted_fleet(tenant, kind, advising)}),
                 true_figures(later, {kind, tenant.peak}));
         }
     }

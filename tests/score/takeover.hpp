@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "data/data_files.hpp"
+#include "ledger/usage.hpp"
 #include "plan/planner.hpp"
 #include "score/day.hpp"
 #include "trial/closed_loop.hpp"
 #include "trial/hpa.hpp"
-#include "usage/usage.hpp"
 
 namespace dynaplan::score {
 
@@ -125,12 +125,13 @@ public:
         rates_.gpus = static_cast<double>(fleet.target(Role::decode).count());
         rates_.role.decode.ready = static_cast<double>(fleet.engines(Role::decode).ready());
         rates_.cost_per_hour = rates_.gpus * rates_.role.decode.replica_price;
-        const usage::Sample sample{begin_unix_s_ + now_s, begin_unix_s_ + now_s + unattended::step_s, rates_};
-        usage::record(hours, sample);
-        usage::record(history, sample);
+        const ledger::Sample sample{begin_unix_s_ + now_s, begin_unix_s_ + now_s + unattended::step_s,
+                                    rates_};
+        ledger::record(hours, sample);
+        ledger::record(history, sample);
     }
 
-    usage::Hours hours;
+    ledger::Hours hours;
     backtest::History history;
 
 private:
@@ -139,7 +140,7 @@ private:
         if (!why || !why->stages) return;
         const DemandResult& demand = why->stages->demand;
         const double utilization = why->stages->capacity.utilization.value_or(1.0);
-        usage::RoleRates& role = rates_.role.decode;
+        ledger::RoleRates& role = rates_.role.decode;
         role.load = demand.basis == DemandBasis::idle ? demand.load.value_or(0.0) : demand.load;
         role.need = role.load ? std::optional{*role.load / utilization} : std::nullopt;
         role.headroom = backtest::headroom_of(demand.forecast.value_or(0.0), utilization);
@@ -151,7 +152,7 @@ private:
 
     plan::Planner planner_;
     double begin_unix_s_;
-    usage::Rates rates_;
+    ledger::Rates rates_;
 };
 
 // The planner advises `other`, or scales if there is none.

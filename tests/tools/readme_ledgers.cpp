@@ -9,8 +9,8 @@
 #include <string>
 
 #include "backtest/history_record.hpp"
+#include "ledger/ledger_record.hpp"
 #include "score/takeover.hpp"
-#include "usage/ledger_record.hpp"
 
 namespace dynaplan::score {
 
@@ -52,7 +52,7 @@ void write_models(const std::filesystem::path& folder, double price) {
             scaling.history = advising.history;
         }
         run_week(second_week_of(tenants[i].day), scaling, std::nullopt);
-        write_ring(folder / (name + std::string{".ledger"}), scaling.hours, usage::ledger_records);
+        write_ring(folder / (name + std::string{".ledger"}), scaling.hours, ledger::ledger_records);
         write_ring(folder / (name + std::string{".load"}), scaling.history,
                    backtest::history_days * backtest::blocks_per_day);
     }

@@ -1,5 +1,5 @@
 # One binary per layer, linking only what the layer may use.
-foreach layer : ['core', 'wire', 'cluster', 'engines', 'explain', 'model', 'forecast', 'profile', 'decision', 'global', 'plan', 'sim', 'trial', 'replay', 'report', 'budget', 'backtest', 'usage',
+foreach layer : ['core', 'wire', 'cluster', 'engines', 'explain', 'model', 'forecast', 'profile', 'decision', 'global', 'plan', 'sim', 'trial', 'replay', 'report', 'budget', 'backtest', 'ledger',
     'estimate']
   subdir(layer)
 endforeach

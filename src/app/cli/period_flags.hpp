@@ -7,11 +7,11 @@
 #include <CLI/CLI.hpp>
 
 #include "core/units.hpp"
-#include "usage/time_range.hpp"
+#include "ledger/time_range.hpp"
 
 namespace dynaplan::app {
 
-inline void add_period_flags(CLI::App& command, usage::RangeRequest& period,
+inline void add_period_flags(CLI::App& command, ledger::RangeRequest& period,
                              const std::string& help_of_last) {
     command.add_option("--last", period.last, help_of_last)->type_name("DURATION")->capture_default_str();
     command
@@ -27,7 +27,7 @@ inline double present_unix_s() {
 }
 
 // For a planner's route. A period that ends now does so by the planner's clock.
-inline std::string period_query(const usage::RangeRequest& period, const usage::TimeRange& range) {
+inline std::string period_query(const ledger::RangeRequest& period, const ledger::TimeRange& range) {
     if (!period.has_times()) return "last=" + period.last;
     return "from=" + std::to_string(range.from) + (period.to ? "&to=" + std::to_string(range.to) : "");
 }

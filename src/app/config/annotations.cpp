@@ -10,7 +10,7 @@
 #include "app/config/config_words.hpp"
 #include "core/fields/pool_fields.hpp"
 #include "core/text.hpp"
-#include "usage/baseline.hpp"
+#include "ledger/baseline.hpp"
 #include "wire/kube/endpoint_slice.hpp"
 #include "wire/kube/pod_engine.hpp"
 
@@ -113,7 +113,7 @@ std::string unit_problem(const FieldInfo& field, const std::string& text, const 
 std::string text_problem(const std::string& field, const std::string& text) {
     if (field == "baseline") {
         // The model's roles are not known yet, and are checked with its whole configuration.
-        const auto stated = usage::parse_baseline(text, Mode::disagg);
+        const auto stated = ledger::parse_baseline(text, Mode::disagg);
         return stated ? "" : stated.error().message;
     }
     if (field == "path")

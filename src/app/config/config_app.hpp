@@ -346,7 +346,7 @@ struct PriceConfig {
     std::optional<double> replica;
     std::optional<double> prefill;  // overrides `replica` for that role
     bool prepaid = false;
-    std::optional<std::string> baseline{};  // of the saving; see usage::parse_baseline
+    std::optional<std::string> baseline{};  // of the saving; see ledger::parse_baseline
 
     [[nodiscard]] std::optional<double> of(Role role) const {
         return role == Role::prefill && prefill ? prefill : replica;

@@ -18,7 +18,7 @@
 #include "app/config/config_workloads.hpp"
 #include "core/algorithm_choice.hpp"
 #include "core/duration.hpp"
-#include "usage/baseline.hpp"
+#include "ledger/baseline.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -303,7 +303,7 @@ private:
     void check_baseline() {
         const std::optional<std::string>& text = out_.config.price.baseline;
         if (!text) return;
-        if (const auto stated = usage::parse_baseline(*text, out_.config.planner.mode); !stated)
+        if (const auto stated = ledger::parse_baseline(*text, out_.config.planner.mode); !stated)
             problem("baseline", stated.error().message);
     }
 

@@ -113,7 +113,7 @@ void DeploymentRoutes::observe_gpus() {
         if (record.state == ModelState::starting) held[name] = std::nullopt;
     }
     for (const auto& deployment : deployments_) {
-        const std::optional<usage::Rates>& rates = deployment->meter().rates();
+        const std::optional<ledger::Rates>& rates = deployment->meter().rates();
         held[deployment->name()] = rates ? std::optional{rates->gpus} : std::nullopt;
     }
     const std::int64_t budget = seats_.budgets().max;

@@ -4,8 +4,8 @@
 #include <cmath>
 
 #include "core/algorithm_choice.hpp"
+#include "ledger/forgotten_period.hpp"
 #include "net/http/http_status.hpp"
-#include "usage/forgotten_period.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/figures.hpp"
 #include "wire/base/json_writer.hpp"
@@ -18,7 +18,7 @@ std::string span_text(double from, double to) {
     return "from " + wire::utc_text(std::llround(from)) + " to " + wire::utc_text(std::llround(to));
 }
 
-std::string period_message(const usage::TimeRange& period, double now, Seconds recorded) {
+std::string period_message(const ledger::TimeRange& period, double now, Seconds recorded) {
     std::string text = "The load " + span_text(period.from, period.to);
     text += period.from > now ? " will be left out" : " is left out";
     text += " of the tuning and of the patterns.";
@@ -52,7 +52,7 @@ net::HttpResponse answer_forget(const std::vector<ServedDeployment*>& deployment
     if (!uses_pipeline(service.planner().config()))
         return refuse("the classic policy has no tuning; see policy.algorithm");
     const double now = Seconds{Millis{static_cast<double>(service.wall_ms())}}.count();
-    const auto period = usage::forgotten_period(body, now);
+    const auto period = ledger::forgotten_period(body, now);
     if (!period) return refuse(period.error().message);
 
     std::string message = "The tuning is forgotten, and starts anew.";

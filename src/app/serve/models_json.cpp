@@ -48,7 +48,7 @@ void write_teams(wire::JsonWriter& w, const std::vector<std::unique_ptr<ServedDe
     std::map<std::string, Team> teams;
     for (const auto& deployment : deployments) {
         Team& team = teams[budget_namespace(*deployment)];
-        const usage::Rates rates = deployment->meter().rates().value_or(usage::Rates{});
+        const ledger::Rates rates = deployment->meter().rates().value_or(ledger::Rates{});
         ++team.models;
         team.gpus += rates.gpus;
         if (rates.cost_per_hour) team.cost_per_hour = team.cost_per_hour.value_or(0.0) + *rates.cost_per_hour;

@@ -56,14 +56,14 @@ std::vector<double> numbers_in_query(const net::HttpRequest& request, std::strin
     return numbers;
 }
 
-Result<usage::TimeRange> range_in_query(const net::HttpRequest& request, const char* usual_length,
-                                        double now) {
+Result<ledger::TimeRange> range_in_query(const net::HttpRequest& request, const char* usual_length,
+                                         double now) {
     const auto value = [&request](std::string_view name) {
         const std::string* text = request.query_value(name);
         return text != nullptr ? std::optional{*text} : std::nullopt;
     };
     if (value("last") && value("from")) return failure("last: cannot be combined with from");
-    return usage::range_of({value("last").value_or(usual_length), value("from"), value("to")}, now);
+    return ledger::range_of({value("last").value_or(usual_length), value("from"), value("to")}, now);
 }
 
 using NamedLedgers = std::vector<std::pair<std::string, std::shared_ptr<const LedgerFile>>>;
@@ -113,8 +113,8 @@ void answer_history(const OperatorScope& scope, const std::shared_ptr<int>& wait
 }
 
 std::string usage_json(const NamedLedgers& ledgers, const std::optional<std::string>& journal_dir,
-                       const usage::Period& period) {
-    usage::UsageJson json{period};
+                       const estimate::Period& period) {
+    estimate::UsageJson json{period};
     std::set<std::string> running;
     for (const auto& [name, ledger] : ledgers) {
         json.add(name, ledger->read(period));
@@ -131,10 +131,10 @@ void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waitin
     const auto range = range_in_query(request, "7d", now);
     if (!range)
         return reply.answer(net::error_response(net::http_status::bad_request, range.error().message));
-    usage::Period period = usage::period_of(*range, now);
+    estimate::Period period = estimate::period_of(*range, now);
     period.hourly = asks_for(request, "hourly");
-    const auto what_ifs = usage::what_ifs_of(numbers_in_query(request, "if_slo_attainment"),
-                                             numbers_in_query(request, "if_startup_time_s"));
+    const auto what_ifs = estimate::what_ifs_of(numbers_in_query(request, "if_slo_attainment"),
+                                                numbers_in_query(request, "if_startup_time_s"));
     if (!what_ifs)
         return reply.answer(
             net::error_response(net::http_status::bad_request,

@@ -227,14 +227,14 @@ void ServedDeployment::measure_usage() {
     const auto holding = [this](Role role, const std::string& pool) {
         return kubernetes_ ? kubernetes_->fleet().holding(role, pool) : std::nullopt;
     };
-    std::optional<usage::Rates> rates = rates_of(*service_, config_.price, holding, config_.pools);
+    std::optional<ledger::Rates> rates = rates_of(*service_, config_.price, holding, config_.pools);
     // The limit that a shared budget grants follows the planner's own wishes, so it binds no baseline.
     const std::optional<DeploymentShare>& share = loaded_.share;
     const std::int64_t budget =
         share ? share->own_most_gpus.value_or(share->most_gpus) : service_->planner().config().max_gpu_budget;
-    if (rates && budget >= 0) usage::apply_gpu_budget(*rates, static_cast<double>(budget));
+    if (rates && budget >= 0) ledger::apply_gpu_budget(*rates, static_cast<double>(budget));
     if (const auto most = most_by_quotas ? most_by_quotas() : std::nullopt; rates && most)
-        usage::apply_gpu_budget(*rates, static_cast<double>(most->count()));
+        ledger::apply_gpu_budget(*rates, static_cast<double>(most->count()));
     if (rates && api_->pauses().current()) rates->control = backtest::Control::operator_order;
     meter_->observe({seconds_of(clock_->now()), wall.count()}, rates, service_->leading());
 }

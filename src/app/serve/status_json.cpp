@@ -77,8 +77,8 @@ void write_roles(wire::JsonWriter& w, const runtime::Service& service) {
 }
 
 void write_rates(wire::JsonWriter& w, const runtime::Service& service,
-                 const std::optional<usage::Rates>& known) {
-    const usage::Rates rates = known.value_or(usage::Rates{});
+                 const std::optional<ledger::Rates>& known) {
+    const ledger::Rates rates = known.value_or(ledger::Rates{});
     const PlannerConfig& config = service.planner().config();
     w.member_or_null("gpus", known ? std::optional{rates.gpus} : std::nullopt);
     w.member_or_null("gpu_limit",

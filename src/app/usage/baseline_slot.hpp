@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "usage/baseline.hpp"
+#include "ledger/baseline.hpp"
 
 namespace dynaplan::app {
 
@@ -17,10 +17,10 @@ public:
     explicit BaselineSlot(std::optional<std::string> ledger_path) : path_{std::move(ledger_path)} {}
 
     // A record that cannot be read is empty, and adds to `warnings`.
-    [[nodiscard]] usage::KnownBaselines read(std::vector<std::string>& warnings) const;
+    [[nodiscard]] ledger::KnownBaselines read(std::vector<std::string>& warnings) const;
     // Calls `change` under the ledger's lock, and stores what it changed. The record of a newer version
     // stays. Returns what went wrong, or nothing.
-    [[nodiscard]] std::string update(const std::function<void(usage::KnownBaselines&)>& change) const;
+    [[nodiscard]] std::string update(const std::function<void(ledger::KnownBaselines&)>& change) const;
 
 private:
     std::optional<std::string> path_;

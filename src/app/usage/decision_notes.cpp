@@ -12,12 +12,12 @@ namespace dynaplan::app {
 
 namespace {
 
-void append_detail(usage::PastDecision& decision, const std::string& text) {
+void append_detail(ledger::PastDecision& decision, const std::string& text) {
     if (!text.empty()) decision.detail += (decision.detail.empty() ? "" : "; ") + text;
 }
 
 // Sets the counts that the policy started from, and says why each role changes.
-void explain_change(usage::PastDecision& decision, const Why& why) {
+void explain_change(ledger::PastDecision& decision, const Why& why) {
     const bool two_roles = why.role.prefill && why.role.decode;
     for (const Role role : all_roles) {
         std::optional<RoleWhy> own = why.role[role];
@@ -33,16 +33,16 @@ void explain_change(usage::PastDecision& decision, const Why& why) {
 
 }  // namespace
 
-std::vector<usage::PastDecision> DecisionNotes::update(const runtime::Service& service,
-                                                       std::int64_t unix_ms) {
-    std::vector<usage::PastDecision> notes;
+std::vector<ledger::PastDecision> DecisionNotes::update(const runtime::Service& service,
+                                                        std::int64_t unix_ms) {
+    std::vector<ledger::PastDecision> notes;
     add_decisions(service, unix_ms, notes);
     add_advice(service, unix_ms, notes);
     return notes;
 }
 
 void DecisionNotes::add_decisions(const runtime::Service& service, std::int64_t unix_ms,
-                                  std::vector<usage::PastDecision>& notes) {
+                                  std::vector<ledger::PastDecision>& notes) {
     // A time outside of the ring would overwrite the block of another day.
     constexpr std::int64_t day_ms = 86'400'000;
     const std::int64_t earliest_ms =
@@ -55,11 +55,11 @@ void DecisionNotes::add_decisions(const runtime::Service& service, std::int64_t 
         const std::int64_t published_ms = record.published_wall_ms.value_or(-1);
         if (record.decision_id < first || published_ms < earliest_ms || published_ms > unix_ms + day_ms)
             continue;
-        usage::PastDecision note{.unix_ms = published_ms,
-                                 .id = record.decision_id,
-                                 .state = record.state,
-                                 .reason = record.reason,
-                                 .to = {record.prefill, record.decode}};
+        ledger::PastDecision note{.unix_ms = published_ms,
+                                  .id = record.decision_id,
+                                  .state = record.state,
+                                  .reason = record.reason,
+                                  .to = {record.prefill, record.decode}};
         const auto& proposal = service.last_proposal();
         if (&record == current && record.decision_id != noted_id_ && proposal &&
             proposal->proposal == record.proposal && proposal->reason == record.reason) {
@@ -73,14 +73,14 @@ void DecisionNotes::add_decisions(const runtime::Service& service, std::int64_t 
 }
 
 void DecisionNotes::add_advice(const runtime::Service& service, std::int64_t unix_ms,
-                               std::vector<usage::PastDecision>& notes) {
+                               std::vector<ledger::PastDecision>& notes) {
     // Advice that nobody follows comes with every tick. A later period must show it too.
     constexpr std::int64_t repeat_ms = 3'600'000;
     const std::optional<DiagnosticsReport>& tick = service.diagnostics();
     if (!tick || std::exchange(noted_tick_, service.diagnostics_at()) == service.diagnostics_at()) return;
     if (!service.planner().config().advisory || !service.leading()) return;
     const Diagnostics& found = tick->diagnostics;
-    usage::PastDecision advice{
+    ledger::PastDecision advice{
         .unix_ms = unix_ms,
         .reason = found.load_decision_reason ? found.load_decision_reason : found.throughput_decision_reason,
         .to = tick->recommended};

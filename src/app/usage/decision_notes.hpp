@@ -5,24 +5,24 @@
 #include <optional>
 #include <vector>
 
+#include "ledger/decision_history.hpp"
 #include "runtime/service.hpp"
-#include "usage/decision_history.hpp"
 
 namespace dynaplan::app {
 
 class DecisionNotes {
 public:
     // Returns the changes since the last call. The first call also returns what the decision store has kept.
-    [[nodiscard]] std::vector<usage::PastDecision> update(const runtime::Service&, std::int64_t unix_ms);
+    [[nodiscard]] std::vector<ledger::PastDecision> update(const runtime::Service&, std::int64_t unix_ms);
 
 private:
-    void add_decisions(const runtime::Service&, std::int64_t unix_ms, std::vector<usage::PastDecision>&);
-    void add_advice(const runtime::Service&, std::int64_t unix_ms, std::vector<usage::PastDecision>&);
+    void add_decisions(const runtime::Service&, std::int64_t unix_ms, std::vector<ledger::PastDecision>&);
+    void add_advice(const runtime::Service&, std::int64_t unix_ms, std::vector<ledger::PastDecision>&);
 
     std::optional<DecisionId> noted_id_;
     DecisionState noted_state_ = DecisionState::published;
     TimePoint noted_tick_{};
-    usage::PastDecision advice_;  // the last one
+    ledger::PastDecision advice_;  // the last one
 };
 
 }  // namespace dynaplan::app

@@ -21,7 +21,7 @@ namespace {
 // A step without data breaks every line.
 class HistoryLines {
 public:
-    HistoryLines(const backtest::History& history, usage::TimeRange range) : range_{range} {
+    HistoryLines(const backtest::History& history, ledger::TimeRange range) : range_{range} {
         for (const auto& [index, block] : history) {
             double begin = static_cast<double>(index) * backtest::block_s;
             for (const backtest::Step& step : block.steps) {
@@ -82,7 +82,7 @@ private:
         w.end_array().end_object();
     }
 
-    usage::TimeRange range_;
+    ledger::TimeRange range_;
     double known_s_ = 0.0;
     PerRole<report::Curve> load_{empty_line(), empty_line()};
     PerRole<report::Curve> ready_{empty_line(), empty_line()};
@@ -92,7 +92,7 @@ private:
     report::Curve paused_ = empty_line();
 };
 
-void write_past_decision(wire::JsonWriter& w, const usage::PastDecision& decision) {
+void write_past_decision(wire::JsonWriter& w, const ledger::PastDecision& decision) {
     w.begin_object().member("time", wire::utc_text_ms(decision.unix_ms));
     w.member_or_null("decision_id", decision.id);
     w.member("state", decision.id ? to_string(decision.state) : std::string_view{"advised"});
@@ -105,13 +105,13 @@ void write_past_decision(wire::JsonWriter& w, const usage::PastDecision& decisio
     w.member("detail", decision.detail).end_object();
 }
 
-void write_past_decisions(wire::JsonWriter& w, const usage::DecisionHistory& history,
+void write_past_decisions(wire::JsonWriter& w, const ledger::DecisionHistory& history,
                           const HistoryQuery& query, std::vector<std::string>& warnings) {
-    std::vector<const usage::PastDecision*> found;
+    std::vector<const ledger::PastDecision*> found;
     std::int64_t dropped = 0;
     for (const auto& [index, block] : history) {
         dropped += block.dropped;
-        for (const usage::PastDecision& decision : block.decisions) {
+        for (const ledger::PastDecision& decision : block.decisions) {
             if (decision.unix_s() >= query.range.from && decision.unix_s() < query.range.to)
                 found.push_back(&decision);
         }
@@ -123,7 +123,7 @@ void write_past_decisions(wire::JsonWriter& w, const usage::DecisionHistory& his
         warnings.push_back("only the newest " + std::to_string(query.limit) + " of " +
                            std::to_string(found.size()) + " decisions are listed; choose a shorter period");
     w.key("decisions").begin_array();
-    for (const usage::PastDecision* decision : std::span{found}.last(std::min(found.size(), query.limit)))
+    for (const ledger::PastDecision* decision : std::span{found}.last(std::min(found.size(), query.limit)))
         write_past_decision(w, *decision);
     w.end_array();
 }

@@ -5,14 +5,14 @@
 #include <string>
 
 #include "app/usage/ledger_file.hpp"
-#include "usage/time_range.hpp"
+#include "ledger/time_range.hpp"
 
 namespace dynaplan::app {
 
 struct HistoryQuery {
     static constexpr std::size_t most_decisions = 100'000;
 
-    usage::TimeRange range{};
+    ledger::TimeRange range{};
     double now = 0.0;
     bool lines = false;
     std::size_t limit = most_decisions;  // the newest are listed

@@ -8,23 +8,23 @@
 #include <unistd.h>
 
 #include "backtest/history_record.hpp"
-#include "usage/earlier_fleet.hpp"
-#include "usage/ledger_record.hpp"
+#include "estimate/earlier_fleet.hpp"
+#include "ledger/ledger_record.hpp"
 
 namespace dynaplan::app {
 
 namespace {
 
-constexpr RecordRing<usage::Hour>::Format ledger_format{usage::encode_record, usage::decode_record,
-                                                        usage::ledger_records, usage::ledger_records};
+constexpr RecordRing<ledger::Hour>::Format ledger_format{ledger::encode_record, ledger::decode_record,
+                                                         ledger::ledger_records, ledger::ledger_records};
 constexpr RecordRing<backtest::Block>::Format history_format{
     backtest::encode_record, backtest::decode_record, backtest::history_days* backtest::blocks_per_day,
     backtest::blocks_per_day + backtest::blocks_per_day / 12, backtest::blocks_per_day / 24};
-constexpr RecordRing<usage::DecisionBlock>::Format decisions_format{
-    usage::encode_decisions, usage::decode_decisions, history_format.records, history_format.kept_in_memory,
+constexpr RecordRing<ledger::DecisionBlock>::Format decisions_format{
+    ledger::encode_decisions, ledger::decode_decisions, history_format.records, history_format.kept_in_memory,
     history_format.per_hour};
 
-std::int64_t last_block_of(const usage::TimeRange& range) {
+std::int64_t last_block_of(const ledger::TimeRange& range) {
     return backtest::block_of(std::nextafter(range.to, 0.0));
 }
 
@@ -57,39 +57,40 @@ LedgerFile::LedgerFile(const std::optional<std::string>& path)
       decisions_{path_beside(path, ".decided"), decisions_format},
       slot_{path} {}
 
-void LedgerFile::state_baseline(const usage::Baseline& stated) {
+void LedgerFile::state_baseline(const ledger::Baseline& stated) {
     stated_ = stated;
     baselines_kept_at_.reset();
 }
 
-std::optional<usage::EarlierFleet> LedgerFile::find_earlier_fleet(double until) const {
+std::optional<ledger::EarlierFleet> LedgerFile::find_earlier_fleet(double until) const {
     std::vector<std::string> unheard;  // a period that has these hours gets their warnings
-    const std::int64_t last = usage::hour_of(until);
+    const std::int64_t last = ledger::hour_of(until);
     const std::int64_t first =
         std::max<std::int64_t>(0, last - history_format.records / history_format.per_hour);
-    usage::Hours hours = hours_.read(first, last, "", unheard);
-    const std::optional<std::int64_t> takeover = usage::takeover_hour(hours);
+    ledger::Hours hours = hours_.read(first, last, "", unheard);
+    const std::optional<std::int64_t> takeover = estimate::takeover_hour(hours);
     if (!takeover) return std::nullopt;
     hours.erase(hours.upper_bound(*takeover), hours.end());
-    const usage::TimeRange range{static_cast<double>(hours.begin()->first) * usage::hour_s,
-                                 static_cast<double>(*takeover + 1) * usage::hour_s};
-    const usage::EarlierFleet fleet = usage::earlier_fleet_of(std::move(hours), read_load(range, unheard));
+    const ledger::TimeRange range{static_cast<double>(hours.begin()->first) * ledger::hour_s,
+                                  static_cast<double>(*takeover + 1) * ledger::hour_s};
+    const ledger::EarlierFleet fleet =
+        estimate::earlier_fleet_of(std::move(hours), read_load(range, unheard));
     // The ledger is longer than the load history, and can show that the planner had scaled before.
     const bool is_first =
-        fleet.seconds <= 0.0 || !usage::takeover_hour(hours_.read(0, first - 1, "", unheard));
-    return is_first ? fleet : usage::EarlierFleet{};
+        fleet.seconds <= 0.0 || !estimate::takeover_hour(hours_.read(0, first - 1, "", unheard));
+    return is_first ? fleet : ledger::EarlierFleet{};
 }
 
-void LedgerFile::complete(usage::KnownBaselines& known, std::optional<double> until) const {
+void LedgerFile::complete(ledger::KnownBaselines& known, std::optional<double> until) const {
     if (!known.earlier) known.earlier = earlier_;
     if (!known.earlier && until) known.earlier = find_earlier_fleet(*until);
     known.stated = stated_.value_or(known.stated);
 }
 
-std::string LedgerFile::keep_baselines(const usage::Sample& last) {
+std::string LedgerFile::keep_baselines(const ledger::Sample& last) {
     constexpr double interval_s = 300.0;
     if (baselines_kept_at_ && std::abs(last.to - *baselines_kept_at_) < interval_s) return {};
-    std::string trouble = slot_.update([&](usage::KnownBaselines& known) {
+    std::string trouble = slot_.update([&](ledger::KnownBaselines& known) {
         complete(known, last.to);
         earlier_ = known.earlier;
     });
@@ -97,31 +98,31 @@ std::string LedgerFile::keep_baselines(const usage::Sample& last) {
     return trouble;
 }
 
-std::string LedgerFile::add_decisions(std::span<const usage::PastDecision> decisions) {
+std::string LedgerFile::add_decisions(std::span<const ledger::PastDecision> decisions) {
     if (decisions.empty() && !decisions_.has_unwritten()) return {};
-    return decisions_.update([&](usage::DecisionHistory& history, const auto& load) {
-        for (const usage::PastDecision& decision : decisions) {
+    return decisions_.update([&](ledger::DecisionHistory& history, const auto& load) {
+        for (const ledger::PastDecision& decision : decisions) {
             const std::int64_t block = backtest::block_of(decision.unix_s());
             load(block, block);
-            usage::record(history, decision);
+            ledger::record(history, decision);
         }
     });
 }
 
-std::string LedgerFile::add(std::span<const usage::Sample> samples,
-                            std::span<const usage::PastDecision> decisions) {
-    const std::string of_hours = hours_.update([&](usage::Hours& hours, const auto& load) {
-        for (const usage::Sample& sample : samples) {
+std::string LedgerFile::add(std::span<const ledger::Sample> samples,
+                            std::span<const ledger::PastDecision> decisions) {
+    const std::string of_hours = hours_.update([&](ledger::Hours& hours, const auto& load) {
+        for (const ledger::Sample& sample : samples) {
             const double from =
-                std::max(0.0, sample.from - (sample.follows_restart ? usage::longest_restart_s : 0.0));
-            load(usage::hour_of(from), usage::hour_of(sample.to));
-            usage::record(hours, sample);
+                std::max(0.0, sample.from - (sample.follows_restart ? ledger::longest_restart_s : 0.0));
+            load(ledger::hour_of(from), ledger::hour_of(sample.to));
+            ledger::record(hours, sample);
         }
     });
     const std::string of_history = history_.update([&](backtest::History& history, const auto& load) {
-        for (const usage::Sample& sample : samples) {
+        for (const ledger::Sample& sample : samples) {
             load(backtest::block_of(sample.from), backtest::block_of(sample.to));
-            usage::record(history, sample);
+            ledger::record(history, sample);
         }
     });
     const std::string of_decisions = add_decisions(decisions);
@@ -133,13 +134,13 @@ std::string LedgerFile::add(std::span<const usage::Sample> samples,
     return {};
 }
 
-usage::Excerpt LedgerFile::read(const usage::Period& period) const {
-    usage::Excerpt excerpt;
+estimate::Excerpt LedgerFile::read(const estimate::Period& period) const {
+    estimate::Excerpt excerpt;
     if (!hours_.has_file())
         excerpt.warnings.emplace_back("there is no journal.dir, so the ledger begins anew with each start");
     excerpt.hours = hours_.read(period.first_hour, period.last_hour(), "no data for", excerpt.warnings);
     excerpt.history =
-        read_load({static_cast<double>(period.first_hour) * usage::hour_s, period.end}, excerpt.warnings);
+        read_load({static_cast<double>(period.first_hour) * ledger::hour_s, period.end}, excerpt.warnings);
     excerpt.baselines = slot_.read(excerpt.warnings);
     const bool scaled = std::ranges::any_of(excerpt.hours, [](const auto& entry) {
         return !entry.second.role.prefill.need.empty() || !entry.second.role.decode.need.empty();
@@ -148,14 +149,14 @@ usage::Excerpt LedgerFile::read(const usage::Period& period) const {
     return excerpt;
 }
 
-backtest::History LedgerFile::read_load(const usage::TimeRange& range,
+backtest::History LedgerFile::read_load(const ledger::TimeRange& range,
                                         std::vector<std::string>& warnings) const {
     return history_.read(backtest::block_of(range.from), last_block_of(range), "no load history in at least",
                          warnings);
 }
 
-usage::DecisionHistory LedgerFile::read_decisions(const usage::TimeRange& range,
-                                                  std::vector<std::string>& warnings) const {
+ledger::DecisionHistory LedgerFile::read_decisions(const ledger::TimeRange& range,
+                                                   std::vector<std::string>& warnings) const {
     if (!decisions_.has_file())
         warnings.emplace_back(
             "there is no journal.dir, so the history covers about a day, and a restart loses it");

@@ -9,8 +9,8 @@
 
 #include "app/usage/baseline_slot.hpp"
 #include "app/usage/record_ring.hpp"
-#include "usage/decision_history.hpp"
-#include "usage/summary_json.hpp"
+#include "estimate/summary_json.hpp"
+#include "ledger/decision_history.hpp"
 
 namespace dynaplan::app {
 
@@ -24,30 +24,30 @@ public:
     explicit LedgerFile(const std::optional<std::string>& path);
 
     // Returns what went wrong, or nothing. Hours that cannot be written stay in memory until they can.
-    [[nodiscard]] std::string add(std::span<const usage::Sample>, std::span<const usage::PastDecision>);
+    [[nodiscard]] std::string add(std::span<const ledger::Sample>, std::span<const ledger::PastDecision>);
     // The configuration's baseline, which may be empty. It replaces the stored one.
-    void state_baseline(const usage::Baseline&);
-    [[nodiscard]] usage::Excerpt read(const usage::Period&) const;
+    void state_baseline(const ledger::Baseline&);
+    [[nodiscard]] estimate::Excerpt read(const estimate::Period&) const;
     // These return the blocks that overlap the range, and add to `warnings`.
-    [[nodiscard]] backtest::History read_load(const usage::TimeRange&,
+    [[nodiscard]] backtest::History read_load(const ledger::TimeRange&,
                                               std::vector<std::string>& warnings) const;
-    [[nodiscard]] usage::DecisionHistory read_decisions(const usage::TimeRange&,
-                                                        std::vector<std::string>& warnings) const;
+    [[nodiscard]] ledger::DecisionHistory read_decisions(const ledger::TimeRange&,
+                                                         std::vector<std::string>& warnings) const;
 
 private:
-    [[nodiscard]] std::string add_decisions(std::span<const usage::PastDecision>);
-    [[nodiscard]] std::string keep_baselines(const usage::Sample& last);
+    [[nodiscard]] std::string add_decisions(std::span<const ledger::PastDecision>);
+    [[nodiscard]] std::string keep_baselines(const ledger::Sample& last);
     // Adds what this process knows to the stored baselines. With `until`, it also looks for a takeover before
     // that time.
-    void complete(usage::KnownBaselines&, std::optional<double> until) const;
-    [[nodiscard]] std::optional<usage::EarlierFleet> find_earlier_fleet(double until) const;
+    void complete(ledger::KnownBaselines&, std::optional<double> until) const;
+    [[nodiscard]] std::optional<ledger::EarlierFleet> find_earlier_fleet(double until) const;
 
-    RecordRing<usage::Hour> hours_;
+    RecordRing<ledger::Hour> hours_;
     RecordRing<backtest::Block> history_;
-    RecordRing<usage::DecisionBlock> decisions_;
+    RecordRing<ledger::DecisionBlock> decisions_;
     BaselineSlot slot_;
-    std::optional<usage::EarlierFleet> earlier_;
-    std::optional<usage::Baseline> stated_;  // empty in a process that only reads
+    std::optional<ledger::EarlierFleet> earlier_;
+    std::optional<ledger::Baseline> stated_;  // empty in a process that only reads
     std::optional<double> baselines_kept_at_;
 };
 

@@ -51,19 +51,19 @@ Result<LedgerPaths> chosen_ledgers(const std::string& journal_dir,
 }  // namespace
 
 Result<std::string> stored_usage(const std::string& journal_dir, const std::optional<std::string>& deployment,
-                                 const usage::Period& period) {
+                                 const estimate::Period& period) {
     const Result<LedgerPaths> ledgers = chosen_ledgers(journal_dir, deployment);
     if (!ledgers) return tl::unexpected{ledgers.error()};
-    usage::UsageJson json{period};
+    estimate::UsageJson json{period};
     for (const auto& [name, path] : *ledgers) json.add(name, LedgerFile{path}.read(period));
     return json.finish();
 }
 
-void add_stopped_deployments(usage::UsageJson& json, const std::string& journal_dir,
-                             const std::set<std::string>& running, const usage::Period& period) {
+void add_stopped_deployments(estimate::UsageJson& json, const std::string& journal_dir,
+                             const std::set<std::string>& running, const estimate::Period& period) {
     for (const auto& [name, path] : ledgers_within(journal_dir)) {
         if (running.contains(name)) continue;
-        usage::Excerpt excerpt = LedgerFile{path}.read(period);
+        estimate::Excerpt excerpt = LedgerFile{path}.read(period);
         excerpt.running = false;
         if (!excerpt.hours.empty() || !excerpt.warnings.empty()) json.add(name, excerpt);
     }

@@ -7,7 +7,7 @@
 
 #include "app/usage/history_json.hpp"
 #include "core/result.hpp"
-#include "usage/summary_json.hpp"
+#include "estimate/summary_json.hpp"
 
 namespace dynaplan::app {
 
@@ -15,10 +15,10 @@ namespace dynaplan::app {
 // include the removed ones. Fails if it has no ledger, or none of `deployment`.
 [[nodiscard]] Result<std::string> stored_usage(const std::string& journal_dir,
                                                const std::optional<std::string>& deployment,
-                                               const usage::Period&);
+                                               const estimate::Period&);
 // Adds the deployments that are not `running`, if `journal_dir` has data of theirs in the period.
-void add_stopped_deployments(usage::UsageJson&, const std::string& journal_dir,
-                             const std::set<std::string>& running, const usage::Period&);
+void add_stopped_deployments(estimate::UsageJson&, const std::string& journal_dir,
+                             const std::set<std::string>& running, const estimate::Period&);
 // The answer of /v1/history. Also fails if there are several deployments, and none is named.
 [[nodiscard]] Result<std::string> stored_history(const std::string& journal_dir,
                                                  const std::optional<std::string>& deployment,

@@ -30,7 +30,7 @@ void UsageMeter::count_until(Moment now) {
                                      jump > 0.0 ? "that time has no data" : "no time is counted twice"));
     }
     // A process that stood still has seen nothing.
-    if (!rates_ || seconds > usage::longest_restart_s || now.unix_s < seconds) return;
+    if (!rates_ || seconds > ledger::longest_restart_s || now.unix_s < seconds) return;
     totals_.add(*rates_, seconds);
     const double requests = rates_->requests * seconds;
     if (rates_->attainment) {
@@ -43,7 +43,7 @@ void UsageMeter::count_until(Moment now) {
         waiting_.push_back({jumped ? now.unix_s - seconds : last_.unix_s, now.unix_s, *rates_, first});
 }
 
-void UsageMeter::observe(Moment now, const std::optional<usage::Rates>& rates, bool leading) {
+void UsageMeter::observe(Moment now, const std::optional<ledger::Rates>& rates, bool leading) {
     if (rates_) count_until(now);
     last_ = now;
     rates_ = rates;
@@ -58,7 +58,7 @@ void UsageMeter::observe(Moment now, const std::optional<usage::Rates>& rates, b
         if (trouble_.empty()) trouble_ = "the disk does not answer; new samples wait in memory";
         return;
     }
-    const auto recent = [&](const usage::Sample& sample) {
+    const auto recent = [&](const ledger::Sample& sample) {
         return !leading && std::abs(now.unix_s - sample.to) < standby_delay_s;
     };
     write(static_cast<std::size_t>(std::ranges::find_if(waiting_, recent) - waiting_.begin()));
@@ -67,24 +67,24 @@ void UsageMeter::observe(Moment now, const std::optional<usage::Rates>& rates, b
     summarize_last_day(now.unix_s);
 }
 
-void UsageMeter::note(const std::vector<usage::PastDecision>& decisions) {
+void UsageMeter::note(const std::vector<ledger::PastDecision>& decisions) {
     if (waiting_decisions_.size() < most_waiting)
         waiting_decisions_.insert(waiting_decisions_.end(), decisions.begin(), decisions.end());
 }
 
 void UsageMeter::state_baseline(const std::optional<std::string>& text, Mode mode) {
-    const usage::Baseline stated =
-        text ? usage::parse_baseline(*text, mode).value_or(usage::Baseline{}) : usage::Baseline{};
+    const ledger::Baseline stated =
+        text ? ledger::parse_baseline(*text, mode).value_or(ledger::Baseline{}) : ledger::Baseline{};
     parts_.to_disk([ledger = ledger_, stated] { ledger->state_baseline(stated); });
     summarized_at_.reset();
 }
 
 void UsageMeter::summarize_last_day(double unix_s) {
     constexpr double day_s = 86'400.0;
-    const usage::Period period{usage::hour_of(std::max(0.0, unix_s - day_s)), unix_s};
+    const estimate::Period period{ledger::hour_of(std::max(0.0, unix_s - day_s)), unix_s};
     parts_.to_disk([this, ledger = ledger_, to_loop = parts_.to_loop, period] {
-        const usage::Excerpt excerpt = ledger->read(period);
-        to_loop([this, summary = usage::summarize(excerpt.hours, excerpt.history, {}, excerpt.baselines)] {
+        const estimate::Excerpt excerpt = ledger->read(period);
+        to_loop([this, summary = estimate::summarize(excerpt.hours, excerpt.history, {}, excerpt.baselines)] {
             last_day_ = summary;
         });
     });
@@ -99,7 +99,7 @@ std::future<void> UsageMeter::write(std::size_t samples) {
         return done->get_future();
     }
     const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(samples);
-    std::vector<usage::Sample> batch{waiting_.begin(), end};
+    std::vector<ledger::Sample> batch{waiting_.begin(), end};
     waiting_.erase(waiting_.begin(), end);
     std::future<void> future = done->get_future();
     ++writes_;

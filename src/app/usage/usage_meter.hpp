@@ -33,22 +33,22 @@ public:
         double unix_s = 0.0;
     };
     // Call about once a second, and after a change of the fleet.
-    void observe(Moment, const std::optional<usage::Rates>&, bool leading);
+    void observe(Moment, const std::optional<ledger::Rates>&, bool leading);
     // They are written with the next observation.
-    void note(const std::vector<usage::PastDecision>&);
+    void note(const std::vector<ledger::PastDecision>&);
     // The setting `baseline`, which must be valid.
     void state_baseline(const std::optional<std::string>&, Mode);
     // Writes all that was observed. The future is ready when that is done.
     std::future<void> flush();
 
-    [[nodiscard]] const std::optional<usage::Rates>& rates() const { return rates_; }
+    [[nodiscard]] const std::optional<ledger::Rates>& rates() const { return rates_; }
     // Since the start of the process.
-    [[nodiscard]] const usage::Totals& totals() const { return totals_; }
+    [[nodiscard]] const ledger::Totals& totals() const { return totals_; }
     // Summed on their own, because rounding lets a difference of two totals fall.
     [[nodiscard]] double missed_requests() const { return missed_requests_; }
     [[nodiscard]] double unjudged_requests() const { return unjudged_requests_; }
     // Of the last day, and at most a few minutes old.
-    [[nodiscard]] const usage::Summary& last_day() const { return last_day_; }
+    [[nodiscard]] const estimate::Summary& last_day() const { return last_day_; }
     // Why the ledger cannot be written; empty if it can.
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
     // The recent changes of the GPUs in use, with their Unix times.
@@ -63,17 +63,17 @@ private:
 
     Parts parts_;
     std::shared_ptr<LedgerFile> ledger_;
-    std::optional<usage::Rates> rates_;
+    std::optional<ledger::Rates> rates_;
     Moment last_;
     bool counted_ = false;  // since the start
-    std::vector<usage::Sample> waiting_;
-    std::vector<usage::PastDecision> waiting_decisions_;
+    std::vector<ledger::Sample> waiting_;
+    std::vector<ledger::PastDecision> waiting_decisions_;
     double written_at_ = 0.0;
     int writes_ = 0;  // under way
-    usage::Totals totals_;
+    ledger::Totals totals_;
     double missed_requests_ = 0.0;
     double unjudged_requests_ = 0.0;
-    usage::Summary last_day_;
+    estimate::Summary last_day_;
     std::optional<double> summarized_at_;
     std::string trouble_;
     std::deque<std::pair<double, double>> gpu_changes_;

@@ -85,7 +85,7 @@ double curable_rejections(const DiagnosticsReport& report, const RoleWhy& why) {
 }
 
 void set_load(const RoleWhy& why, double rejected_rps, double units_per_replica, const PlannerConfig& config,
-              usage::RoleRates& role) {
+              ledger::RoleRates& role) {
     const std::optional<double> load = load_of(why, rejected_rps);
     if (!load || !why.stages) return;
     const CapacityResult& capacity = why.stages->capacity;
@@ -100,7 +100,7 @@ void set_load(const RoleWhy& why, double rejected_rps, double units_per_replica,
                                               : amount(backtest::headroom_of(forecast, utilization / usable));
 }
 
-void set_limits(Role role, const plan::Planner& planner, usage::RoleRates& rates) {
+void set_limits(Role role, const plan::Planner& planner, ledger::RoleRates& rates) {
     rates.minimum = real(planner.config().minimum(role));
     if (const std::optional<Replicas> most = planner.maximum(role)) rates.maximum = real(*most);
 }
@@ -108,8 +108,8 @@ void set_limits(Role role, const plan::Planner& planner, usage::RoleRates& rates
 // The unit is the first pool with a known speed, because the planner's reference pool changes with the mix.
 // The fixed fleet gets the GPUs and the price that the real mix has for such a unit.
 // Returns the units that a replica of the reference pool is.
-double add_role(const std::vector<Part>& parts, const RoleWhy& why, usage::RoleRates& role,
-                usage::Rates& rates) {
+double add_role(const std::vector<Part>& parts, const RoleWhy& why, ledger::RoleRates& role,
+                ledger::Rates& rates) {
     const auto measured = std::ranges::find_if(parts, [](const Part& part) { return part.rps > 0.0; });
     const Part& unit = measured != parts.end() ? *measured : parts.front();
     const auto in_units = [&unit](std::optional<double> rps) {
@@ -137,7 +137,7 @@ double add_role(const std::vector<Part>& parts, const RoleWhy& why, usage::RoleR
     return in_units(why.engine_rps);
 }
 
-void add_requests(const DiagnosticsReport& report, Mode mode, usage::Rates& rates) {
+void add_requests(const DiagnosticsReport& report, Mode mode, ledger::Rates& rates) {
     double isl = 0.0;
     double osl = 0.0;
     for (const Role role : roles_in(mode)) {
@@ -175,17 +175,17 @@ bool is_sized_for_backlog(const RoleWhy& why) {
 
 }  // namespace
 
-std::optional<usage::Rates> rates_of(const runtime::Service& service, const PriceConfig& price,
-                                     const Holdings& holdings, std::span<const PoolPlace> places) {
+std::optional<ledger::Rates> rates_of(const runtime::Service& service, const PriceConfig& price,
+                                      const Holdings& holdings, std::span<const PoolPlace> places) {
     const std::optional<DiagnosticsReport>& report = service.diagnostics();
     if (!report) return std::nullopt;
     const PlannerConfig& config = service.planner().config();
     const Mode mode = config.mode;
     const bool rejects = report->measured && report->measured->rejected_rps > 0.0;
-    usage::Rates rates{.cost_per_hour = 0.0,
-                       .control = config.advisory ? backtest::Control::others : backtest::Control::planner,
-                       .attainment_setting = config.slo_attainment / 100.0,
-                       .startup_s = report->startup.value_or(config.startup_time).count()};
+    ledger::Rates rates{.cost_per_hour = 0.0,
+                        .control = config.advisory ? backtest::Control::others : backtest::Control::planner,
+                        .attainment_setting = config.slo_attainment / 100.0,
+                        .startup_s = report->startup.value_or(config.startup_time).count()};
     for (const Role role : roles_in(mode)) {
         // Silence is no fleet of 0.
         const bool counted = service.found().recommended[role] || report->ready[role] > Replicas{0} ||

@@ -8,8 +8,8 @@
 
 #include "app/config/config_app.hpp"
 #include "cluster/pod_table.hpp"
+#include "ledger/usage.hpp"
 #include "runtime/service.hpp"
-#include "usage/usage.hpp"
 
 namespace dynaplan::app {
 
@@ -18,7 +18,7 @@ using Holdings = std::function<std::optional<cluster::Holding>(Role, const std::
 
 // Pods count while they have a node. Where they are unknown, replicas count from their order until they are
 // gone, unless they cannot start. Empty while the size of the fleet is unknown, unless requests are rejected.
-[[nodiscard]] std::optional<usage::Rates> rates_of(const runtime::Service&, const PriceConfig&,
-                                                   const Holdings&, std::span<const PoolPlace> = {});
+[[nodiscard]] std::optional<ledger::Rates> rates_of(const runtime::Service&, const PriceConfig&,
+                                                    const Holdings&, std::span<const PoolPlace> = {});
 
 }  // namespace dynaplan::app

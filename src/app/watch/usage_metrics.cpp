@@ -7,12 +7,12 @@ namespace dynaplan::app {
 
 namespace {
 
-void add_comparisons(observe::Exposition& out, const usage::Summary& day) {
-    using Named = std::pair<const char*, const std::optional<usage::Comparison>&>;
+void add_comparisons(observe::Exposition& out, const estimate::Summary& day) {
+    using Named = std::pair<const char*, const std::optional<estimate::Comparison>&>;
     const std::array<Named, 3> all{{{"fixed", day.fixed}, {"hpa", day.hpa}, {"advice", day.advice}}};
     out.gauge("dynaplan_backtest_gpu_hours",
               "GPU-hours of the last day, as they were and as they would have been.");
-    if (day.hpa || day.advice) out.sample(day.totals.gpu_s / usage::hour_s, {{"fleet", "real"}});
+    if (day.hpa || day.advice) out.sample(day.totals.gpu_s / ledger::hour_s, {{"fleet", "real"}});
     for (const auto& [name, other] : all) {
         if (other) out.sample(other->gpu_hours, {{"fleet", name}});
     }
@@ -30,10 +30,10 @@ void add_comparisons(observe::Exposition& out, const usage::Summary& day) {
 }
 
 // A gauge has no room for a range or a note, so a saving in doubt has no samples.
-void add_saving(observe::Exposition& out, const usage::Summary& day) {
-    const usage::Saving saving = day.saving.value_or(usage::Saving{});
+void add_saving(observe::Exposition& out, const estimate::Summary& day) {
+    const estimate::Saving saving = day.saving.value_or(estimate::Saving{});
     const bool shown = day.saving && saving.reliable && !saving.is_range();
-    const std::string_view source = to_string(day.chosen.value_or(usage::ChosenBaseline{}).source);
+    const std::string_view source = to_string(day.chosen.value_or(estimate::ChosenBaseline{}).source);
     const auto both = [&](double baseline, double real) {
         out.sample(baseline, {{"baseline", source}, {"fleet", "baseline"}});
         out.sample(real, {{"baseline", source}, {"fleet", "real"}});
@@ -45,7 +45,7 @@ void add_saving(observe::Exposition& out, const usage::Summary& day) {
     if (shown && saving.cost) both(saving.cost->baseline, saving.cost->real);
     out.gauge("dynaplan_compared_attainment_ratio",
               "Attainment of the baseline and of the real fleet in the last day.");
-    if (const usage::Totals& real = saving.scaled; shown && real.judged_requests > 0.0)
+    if (const ledger::Totals& real = saving.scaled; shown && real.judged_requests > 0.0)
         both(saving.baseline_in_time / real.requests, real.requests_in_time / real.judged_requests);
     out.gauge("dynaplan_saved_gpu_hours", "GPU-hours that the last day saved against the baseline.");
     if (shown) out.sample(saving.gpu_hours.saved(), {{"baseline", source}});
@@ -56,7 +56,7 @@ void add_saving(observe::Exposition& out, const usage::Summary& day) {
 }  // namespace
 
 void add_usage_metrics(observe::Exposition& out, const UsageMeter& meter) {
-    const usage::Totals& totals = meter.totals();
+    const ledger::Totals& totals = meter.totals();
     out.counter("dynaplan_usage_gpu_seconds_total",
                 "GPU time of the replicas, from their order until they are gone.");
     out.sample(totals.gpu_s);
@@ -75,7 +75,7 @@ void add_usage_metrics(observe::Exposition& out, const UsageMeter& meter) {
     out.counter("dynaplan_usage_useful_gpu_seconds_total",
                 "GPU time that the work would fill within the targets.");
     out.sample(totals.useful_gpu_s);
-    const std::optional<usage::Rates>& rates = meter.rates();
+    const std::optional<ledger::Rates>& rates = meter.rates();
     out.gauge("dynaplan_gpus", "GPUs that the replicas hold.");
     if (rates) out.sample(rates->gpus);
     out.gauge("dynaplan_cost_per_hour", "Price of the replicas for an hour, if they have one.");

@@ -76,7 +76,7 @@ public:
         return true;
     }
 
-    [[nodiscard]] PerRole<AdvisedRole> advised(const usage::WhatIf& what_if) const {
+    [[nodiscard]] PerRole<AdvisedRole> advised(const WhatIf& what_if) const {
         AdviceTerms terms{step_s(), what_if.slo_attainment.value_or(settings_.slo_attainment),
                           what_if.startup_s.value_or(startup_s()), settings_.min_replicas};
         PerRole<AdvisedRole> all;
@@ -312,7 +312,7 @@ Estimate estimate_of(const engines::EngineHistory& history, const EstimateSettin
         e.doubts.insert(Doubt::below_setting);
     model.add_range(advised, e);
     model.draw(advised, e);
-    for (const usage::WhatIf& what_if : settings.what_ifs)
+    for (const WhatIf& what_if : settings.what_ifs)
         e.what_ifs.push_back(model.figures_of(model.advised(what_if)));
     return e;
 }

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "engines/engine_history.hpp"
-#include "usage/what_if.hpp"
+#include "estimate/what_if.hpp"
 
 namespace dynaplan::estimate {
 
@@ -20,7 +20,7 @@ struct EstimateSettings {
     double min_replicas = 1.0;
     std::optional<double> startup_s{};  // these two outrank what was measured
     std::optional<double> replica_gpus{};
-    std::vector<usage::WhatIf> what_ifs{};
+    std::vector<WhatIf> what_ifs{};
 };
 
 // Why an estimate can be wrong.

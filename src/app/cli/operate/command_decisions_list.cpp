@@ -16,7 +16,7 @@ namespace {
 struct DecisionListOptions {
     ModelOptions target;
     std::optional<std::string> journal;
-    usage::RangeRequest period{"24h"};
+    ledger::RangeRequest period{"24h"};
     bool json = false;
 };
 
@@ -56,7 +56,7 @@ std::string decision_table(const nlohmann::ordered_json& history) {
 
 PlannerAnswer read_decision_history(const DecisionListOptions& options) {
     const double now = present_unix_s();
-    const auto range = usage::range_of(options.period, now);
+    const auto range = ledger::range_of(options.period, now);
     if (!range) return tl::unexpected{CommandFailure{exit_code::usage, "--" + range.error().message}};
     if (!options.journal)
         return call_planner(options.target, "GET", "/v1/history?" + period_query(options.period, *range));

@@ -11,7 +11,7 @@
 #include "app/cli/operate/planner_client.hpp"
 #include "app/cli/operate/text_table.hpp"
 #include "app/cli/period_flags.hpp"
-#include "usage/forgotten_period.hpp"
+#include "ledger/forgotten_period.hpp"
 
 namespace dynaplan::app {
 
@@ -28,7 +28,7 @@ int run_forget(const ForgetOptions& options) {
         if (text) members[name] = *text;
     }
     const std::string body = members.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
-    if (const auto period = usage::forgotten_period(body, present_unix_s()); !period)
+    if (const auto period = ledger::forgotten_period(body, present_unix_s()); !period)
         return tell_failure("forget", "--" + period.error().message, exit_code::usage);
     const PlannerAnswer answer = call_planner(options.target, "POST", "/v1/forget", body);
     if (!answer) return tell_failure("forget", answer.error().message, answer.error().exit_code);

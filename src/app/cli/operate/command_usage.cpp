@@ -25,7 +25,7 @@ using nlohmann::ordered_json;
 struct UsageOptions {
     ModelOptions target;
     std::optional<std::string> journal;
-    usage::RangeRequest period{"7d"};
+    ledger::RangeRequest period{"7d"};
     WhatIfFlags what_ifs;
     bool hourly = false;
     bool json = false;
@@ -190,17 +190,17 @@ std::string usage_csv(const ordered_json& usage, bool hourly) {
 }
 
 // Earlier releases ignore `from` and `to`.
-bool ignores_times(const ordered_json& answer, const usage::RangeRequest& asked,
-                   const usage::Period& period) {
+bool ignores_times(const ordered_json& answer, const ledger::RangeRequest& asked,
+                   const estimate::Period& period) {
     const auto start_of = [](std::int64_t hour) {
-        return wire::utc_text(hour * std::llround(usage::hour_s));
+        return wire::utc_text(hour * std::llround(ledger::hour_s));
     };
     return (asked.has_times() && answer.value("from", "") != start_of(period.first_hour)) ||
            (asked.to && answer.value("to", "") > start_of(period.last_hour() + 1));
 }
 
-PlannerAnswer ask_for_usage(const UsageOptions& options, const usage::TimeRange& range,
-                            const usage::Period& period) {
+PlannerAnswer ask_for_usage(const UsageOptions& options, const ledger::TimeRange& range,
+                            const estimate::Period& period) {
     std::string asked;
     for (const double percent : options.what_ifs.slo_attainments)
         asked += "&if_slo_attainment=" + std::to_string(percent);
@@ -220,9 +220,9 @@ PlannerAnswer ask_for_usage(const UsageOptions& options, const usage::TimeRange&
 
 PlannerAnswer read_usage(const UsageOptions& options) {
     const double now = present_unix_s();
-    const auto range = usage::range_of(options.period, now);
+    const auto range = ledger::range_of(options.period, now);
     if (!range) return tl::unexpected{CommandFailure{exit_code::usage, "--" + range.error().message}};
-    usage::Period period = usage::period_of(*range, now);
+    estimate::Period period = estimate::period_of(*range, now);
     period.hourly = options.hourly;
     const auto what_ifs = options.what_ifs.read();
     if (!what_ifs) return tl::unexpected{CommandFailure{exit_code::usage, what_ifs.error().message}};

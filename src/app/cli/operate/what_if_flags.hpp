@@ -5,7 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "usage/what_if.hpp"
+#include "estimate/what_if.hpp"
 
 namespace dynaplan::app {
 
@@ -25,8 +25,8 @@ struct WhatIfFlags {
             ->type_name("SECONDS")
             ->allow_extra_args(false);
     }
-    [[nodiscard]] Result<std::vector<usage::WhatIf>> read() const {
-        return usage::what_ifs_of(slo_attainments, startups_s).map_error([](Error error) {
+    [[nodiscard]] Result<std::vector<estimate::WhatIf>> read() const {
+        return estimate::what_ifs_of(slo_attainments, startups_s).map_error([](Error error) {
             error.message.insert(0, "--if-slo-attainment or --if-startup-time: ");
             return error;
         });

@@ -88,7 +88,7 @@ std::string ledger_members(const ReportRequest& a, const HistoryQuery& query) {
             members += R"(,"history":)" + *history;
     }
     const Result<std::string> costs =
-        stored_usage(folder, std::nullopt, usage::period_of(query.range, query.now));
+        stored_usage(folder, std::nullopt, estimate::period_of(query.range, query.now));
     return costs ? members + R"(,"usage":)" + *costs : members;
 }
 
@@ -106,7 +106,7 @@ Result<void> write_all(const ReportRequest& a, const report::RunPicture& run, co
 }
 
 int write_overview(const ReportRequest& a, const std::vector<std::string>& deployments,
-                   const usage::Period& period) {
+                   const estimate::Period& period) {
     const std::string hint = fmt::format("pass --deployment with one of: {}", fmt::join(deployments, ", "));
     if (a.csv || a.jsonl)
         return tell_failure("report", "--csv and --jsonl are of one deployment; " + hint, exit_code::usage);
@@ -135,11 +135,11 @@ std::string overwritten(const ReportRequest& a, const std::vector<JournalSegment
 
 int write_report(const ReportRequest& a) {
     const double now = present_unix_s();
-    const auto range = usage::range_of(a.period, now);
+    const auto range = ledger::range_of(a.period, now);
     if (!range) return tell_failure("report", "--" + range.error().message, exit_code::usage);
     if (const auto deployments = deployments_in(a.journals.front());
         a.journals.size() == 1 && !deployments.empty())
-        return write_overview(a, deployments, usage::period_of(*range, now));
+        return write_overview(a, deployments, estimate::period_of(*range, now));
     const auto segments = find_journal(a.journals);
     if (!segments) return tell_failure("report", segments.error().message);
     if (const std::string path = overwritten(a, *segments); !path.empty())

@@ -6,17 +6,17 @@
 #include <string>
 #include <vector>
 
-#include "usage/time_range.hpp"
+#include "ledger/time_range.hpp"
 
 namespace dynaplan::app {
 
 struct ReportRequest {
-    std::vector<std::string> journals;  // files, folders, globs
-    std::optional<std::string> out;     // the page
-    std::optional<std::string> csv;     // folder
-    std::optional<std::string> jsonl;   // file
-    bool quiet = false;                 // standard output belongs to somebody else
-    usage::RangeRequest period{"30d"};  // of the costs; if it has times, of the whole report
+    std::vector<std::string> journals;   // files, folders, globs
+    std::optional<std::string> out;      // the page
+    std::optional<std::string> csv;      // folder
+    std::optional<std::string> jsonl;    // file
+    bool quiet = false;                  // standard output belongs to somebody else
+    ledger::RangeRequest period{"30d"};  // of the costs; if it has times, of the whole report
 };
 
 // Exit code: 0 done, 1 something could not be read or written, 2 an output is an input, 130 interrupted.

@@ -38,7 +38,7 @@ TEST_CASE("usage metrics: no counter falls while all requests are in time") {
     for (const std::optional<double> attainment : {std::optional<double>{}, {0.5}, {1.0}}) {
         for (int i = 0; i < steps; ++i) {
             now += step_s;
-            meter.observe({now, 1e9 + now}, usage::Rates{1.0, 2.5, rps, attainment}, true);
+            meter.observe({now, 1e9 + now}, ledger::Rates{1.0, 2.5, rps, attainment}, true);
             for (const auto& [series, value] : usage_counters(meter)) {
                 falls += value < last[series] ? 1 : 0;
                 last[series] = value;
