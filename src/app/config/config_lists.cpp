@@ -6,7 +6,6 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "app/config/config_pools.hpp"
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
 #include "app/config/target_file.hpp"
@@ -356,8 +355,7 @@ void take_list(const ListField& f, const Setting& s, AppConfig& config,
     visit_list(f, config, [&](auto& list) { reader.read(s.node, list); });
 }
 
-std::string list_text(const ListField& f, const AppConfig& config) {
-    if (f.is_pools) return pools_text(config);
+std::string plain_list_text(const ListField& f, const AppConfig& config) {
     AppConfig copy = config;  // the accessors are for writing
     std::erase_if(copy.scrape.targets, [](const ScrapeEntry& target) { return !target.pool.empty(); });
     Json json;
@@ -371,8 +369,7 @@ std::string list_text(const ListField& f, const AppConfig& config) {
     return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-EntryShape entry_shape(const ListField& f) {
-    if (f.is_pools) return pool_shape();
+EntryShape plain_entry_shape(const ListField& f) {
     AppConfig config;
     EntryShape shape;
     visit_list(f, config, [&]<class List>(const List& list) {

@@ -11,8 +11,8 @@ namespace dynaplan::app {
 // Schedules are checked against the planner's settings, which must be in place.
 void take_list(const ListField&, const Setting&, AppConfig&, std::vector<PlacedProblem>&);
 
-// In YAML's flow form, which is JSON as well.
-std::string list_text(const ListField&, const AppConfig&);
+// In YAML's flow form, which is JSON as well. Not for the pools, which contain a list.
+std::string plain_list_text(const ListField&, const AppConfig&);
 
 // How the entries of a list are written.
 struct EntryForm {
@@ -25,6 +25,6 @@ struct EntryShape {
     EntryForm form;
     std::vector<FieldInfo> fields;  // none: the entries are text
 };
-EntryShape entry_shape(const ListField&);
+EntryShape plain_entry_shape(const ListField&);
 
 }  // namespace dynaplan::app

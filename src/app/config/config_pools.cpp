@@ -36,6 +36,45 @@ const std::vector<FieldOf<PoolPlace>>& place_rows() {
 
 const ListField& targets_field() { return *find_row(pool_targets).list; }
 
+EntryShape pool_shape() {
+    EntryShape shape{
+        {.required = "name", .schema = R"({"properties": {"name": {"type": ["string", "number", "boolean"]},
+                                                   "role": {"enum": ["prefill", "decode", "agg"]}}})"},
+        {place_rows().begin(), place_rows().end()}};
+    auto next = shape.fields.begin() + 1;
+    for (FieldInfo field : pool_fields()) {
+        field.section = "";
+        next = shape.fields.insert(next, std::move(field)) + 1;
+    }
+    return shape;
+}
+
+std::string pools_text(const AppConfig& config) {
+    using PoolJson = nlohmann::ordered_json;
+    PoolJson list = PoolJson::array();
+    for (std::size_t i = 0; i < config.planner.pools.size(); ++i) {
+        const PoolConfig& pool = config.planner.pools[i];
+        PoolJson& map = list.emplace_back(PoolJson{{"name", pool.name}});
+        for (const PoolField& field : pool_fields()) {
+            if (const FieldValue value = field.get(pool); value != FieldValue{})
+                map[std::string{field.name}] = json_value<PoolJson>(value);
+        }
+        // A replay takes the planner's pools from the journal, where they have no place.
+        const auto place = std::ranges::find(config.pools, pool.name, &PoolPlace::name);
+        if (place == config.pools.end()) continue;
+        for (const auto& row : place_rows()) {
+            if (const FieldValue value = row.get(*place); value != FieldValue{})
+                (row.section.empty() ? map : map[std::string{row.section}])[std::string{row.name}] =
+                    json_value<PoolJson>(value);
+        }
+        AppConfig own;
+        own.scrape.targets = place->targets;
+        if (!place->targets.empty())
+            map["scrape"]["targets"] = PoolJson::parse(plain_list_text(targets_field(), own));
+    }
+    return list.dump(-1, ' ', false, PoolJson::error_handler_t::replace);
+}
+
 // The fields of one entry by their dotted names.
 using PoolMembers = std::map<std::string, const Node*, std::less<>>;
 
@@ -243,43 +282,12 @@ std::vector<Problem> pool_source_problems(const AppConfig& config) {
     return problems;
 }
 
-std::string pools_text(const AppConfig& config) {
-    using PoolJson = nlohmann::ordered_json;
-    PoolJson list = PoolJson::array();
-    for (std::size_t i = 0; i < config.planner.pools.size(); ++i) {
-        const PoolConfig& pool = config.planner.pools[i];
-        PoolJson& map = list.emplace_back(PoolJson{{"name", pool.name}});
-        for (const PoolField& field : pool_fields()) {
-            if (const FieldValue value = field.get(pool); value != FieldValue{})
-                map[std::string{field.name}] = json_value<PoolJson>(value);
-        }
-        // A replay takes the planner's pools from the journal, where they have no place.
-        const auto place = std::ranges::find(config.pools, pool.name, &PoolPlace::name);
-        if (place == config.pools.end()) continue;
-        for (const auto& row : place_rows()) {
-            if (const FieldValue value = row.get(*place); value != FieldValue{})
-                (row.section.empty() ? map : map[std::string{row.section}])[std::string{row.name}] =
-                    json_value<PoolJson>(value);
-        }
-        AppConfig own;
-        own.scrape.targets = place->targets;
-        if (!place->targets.empty())
-            map["scrape"]["targets"] = PoolJson::parse(list_text(targets_field(), own));
-    }
-    return list.dump(-1, ' ', false, PoolJson::error_handler_t::replace);
+std::string list_text(const ListField& field, const AppConfig& config) {
+    return field.is_pools ? pools_text(config) : plain_list_text(field, config);
 }
 
-EntryShape pool_shape() {
-    EntryShape shape{
-        {.required = "name", .schema = R"({"properties": {"name": {"type": ["string", "number", "boolean"]},
-                                                   "role": {"enum": ["prefill", "decode", "agg"]}}})"},
-        {place_rows().begin(), place_rows().end()}};
-    auto next = shape.fields.begin() + 1;
-    for (FieldInfo field : pool_fields()) {
-        field.section = "";
-        next = shape.fields.insert(next, std::move(field)) + 1;
-    }
-    return shape;
+EntryShape entry_shape(const ListField& field) {
+    return field.is_pools ? pool_shape() : plain_entry_shape(field);
 }
 
 }  // namespace dynaplan::app

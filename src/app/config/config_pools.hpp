@@ -16,8 +16,8 @@ void add_pool_targets(AppConfig&);
 // Checks that each engine can be traced to one pool.
 std::vector<Problem> pool_source_problems(const AppConfig&);
 
-// As list_text() and entry_shape(). The shape leaves out scrape.targets.
-std::string pools_text(const AppConfig&);
-EntryShape pool_shape();
+// The text and the shape of any list. The shape of the pools leaves out scrape.targets.
+std::string list_text(const ListField&, const AppConfig&);
+EntryShape entry_shape(const ListField&);
 
 }  // namespace dynaplan::app

@@ -4,7 +4,7 @@
 
 #include "app/config/annotations.hpp"
 #include "app/config/config_describe.hpp"
-#include "app/config/config_lists.hpp"
+#include "app/config/config_pools.hpp"
 #include "core/algorithm_choice.hpp"
 
 namespace dynaplan::app {

@@ -1,7 +1,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/config/config_describe.hpp"
-#include "app/config/config_lists.hpp"
+#include "app/config/config_pools.hpp"
 #include "app/config/config_value.hpp"
 #include "core/duration.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "app/config/config_lists.hpp"
+#include "app/config/config_pools.hpp"
 #include "core/fields/config_field.hpp"
 #include "core/fields/pool_fields.hpp"
 

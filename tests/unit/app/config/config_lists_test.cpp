@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "app/config/config_pools.hpp"
 #include "app/config/config_table.hpp"
 #include "config_test_files.hpp"
 
