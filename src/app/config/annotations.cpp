@@ -105,7 +105,7 @@ std::string unit_problem(const FieldInfo& field, const std::string& text, const 
     const double shortest_ms = text.find('s') == std::string::npos ? 10.0 : 1.0;
     const double ms = std::get<double>(value);
     if (ms >= shortest_ms && ms <= longest_ms) return {};
-    return printable(text) + " means " + text_of(ms) + " ms; write a target from 1ms to " +
+    return excerpt(text) + " means " + text_of(ms) + " ms; write a target from 1ms to " +
            text_of(longest_ms / 1000.0) + "s with its unit";
 }
 
@@ -158,13 +158,13 @@ Result<Node> parse_annotation(const std::string& name, const std::string& text) 
 
 Result<Settings> settings_of(const ManagedWorkload& workload) {
     if (workload.label != "true")
-        return failure("the label dynaplan/managed must be true or false, not \"" +
-                       printable(workload.label) + '"');
+        return failure("the label dynaplan/managed must be true or false, not \"" + excerpt(workload.label) +
+                       '"');
     Settings settings;
     for (const auto& [name, text] : workload.annotations) {
         if (text.empty()) continue;  // like none, but a rollback cannot be what removed it
         auto value = parse_annotation(name, text);
-        if (!value) return failure(printable(name) + ": " + value.error().message);
+        if (!value) return failure(excerpt(name) + ": " + value.error().message);
         settings[name.substr(wire::annotation_prefix.size())] = std::move(*value);
     }
     if (settings.contains("pods_per_replica") && workload.kind != "LeaderWorkerSet")
@@ -315,7 +315,7 @@ Result<ModelEntry> entry_of_model(const LabelledModel& model, const std::set<std
             return builder.add(ascii_lower(workload.kind) + group + '/' + workload.name, own);
         });
         if (!added)
-            return failure((model.workloads.size() > 1 ? printable(workload.display_name()) + ": " : "") +
+            return failure((model.workloads.size() > 1 ? excerpt(workload.display_name()) + ": " : "") +
                            added.error().message);
     }
     auto settings = builder.finish();

@@ -90,7 +90,7 @@ private:
     static constexpr double largest = 1e6;  // keeps sums far from overflow
 
     void problem(const Node& node, const std::string& where, const std::string& what) {
-        problems_.push_back({document_.place, node.line, printable(where) + ": " + what});
+        problems_.push_back({document_.place, node.line, excerpt(where) + ": " + what});
     }
 
     std::vector<budget::Quota> read_map(const std::string& field, bool types) {
@@ -107,7 +107,7 @@ private:
             const std::string where = (field + '.').append(name);
             const Node& item = map.items[i];
             const bool is_type =
-                budget::type_words(name) != " " && name.size() <= name_max && printable(name) == name;
+                budget::type_words(name) != " " && name.size() <= name_max && excerpt(name) == name;
             if (name != budget::any_other && !(types ? is_type : is_name(name)))
                 problem(item, where,
                         types ? R"(must name a type of GPU, such as H100, or be "*")"

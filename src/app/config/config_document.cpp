@@ -43,8 +43,7 @@ bool looks_like_json(std::string_view value) {
 
 // A name that is meant as a file is told as such; anything else gets both possibilities named.
 Error not_a_source(const std::string& value) {
-    return Error{"--config: \"" + printable(value) +
-                 "\" is neither an existing file nor inline JSON ({...})"};
+    return Error{"--config: \"" + excerpt(value) + "\" is neither an existing file nor inline JSON ({...})"};
 }
 
 // Detects UTF-16 and UTF-32 from a byte order mark, or UTF-16 from the zero bytes of 2 ASCII characters.

@@ -88,7 +88,7 @@ private:
     [[nodiscard]] std::string reason_for_file_store() const {
         const std::string file = config_.decisions.path + "/decisions";
         std::error_code ignored;
-        if (std::filesystem::exists(file, ignored)) return printable(file) + " exists";
+        if (std::filesystem::exists(file, ignored)) return excerpt(file) + " exists";
         if (written("decisions.path")) return "decisions.path is set";
         if (loaded_.share) return "the configuration has `deployments`";
         // Without the variable, only discovery shows that there is an etcd.

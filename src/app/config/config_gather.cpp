@@ -90,7 +90,7 @@ void unknown(Origin at, bool allow_unknown, Gathered& out) {
         const bool secret = row.found() && row.later == nullptr && row.list == nullptr && row.info()->secret;
         if (secret || at.name.find('@') != std::string::npos) at.name.erase(colon + 1);
     }
-    const std::string& name = at.name = printable(at.name);
+    const std::string& name = at.name = excerpt(at.name);
     // A file with more unknown names than this is something else, and comparing costs.
     constexpr int suggestions_max = 100;
     std::string what = "unknown field";
@@ -113,7 +113,7 @@ void gather_map(const Node& map, const Origin& section, bool allow_unknown, Gath
         const Node& value = map.items[i];
         const Origin at{Origin::Kind::file, section.place, value.line, section.name + map.keys[i]};
         if (!seen.insert(map.keys[i]).second) {
-            report(out, {at.kind, at.place, at.line, printable(at.name)}, "is given twice");
+            report(out, {at.kind, at.place, at.line, excerpt(at.name)}, "is given twice");
         } else if (const Row row = find_row(at.name); row.found()) {
             take(row, value, at, out);
         } else if (!is_section(at.name)) {
@@ -201,7 +201,7 @@ void gather_overrides(const std::vector<Override>& overrides, Gathered& out) {
         } else if (o.field.starts_with("pools.")) {  // take_pools() checks it
             const Row form = o.field.ends_with(".scrape.targets") ? find_row("scrape.targets") : Row{};
             out.settings[o.field] = {
-                {}, {at.kind, at.place, 0, printable(o.field)}, {}, node_of_text(form, o.value)};
+                {}, {at.kind, at.place, 0, excerpt(o.field)}, {}, node_of_text(form, o.value)};
         } else if (is_section(o.field)) {
             report(out, at, "is a section; specify one of its fields");
         } else {

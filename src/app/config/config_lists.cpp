@@ -70,7 +70,7 @@ Result<void> check_endpoint(BusEndpoint& endpoint, bool) {
     if (has_scheme("ipc://") || has_scheme("inproc://") || (address && address->port > 0)) return {};
     if (url.find('@') != std::string::npos)
         return failure("url must be tcp://host:port or ipc://path, without credentials");
-    return failure("url must be tcp://host:port or ipc://path, not \"" + printable(url) + "\"");
+    return failure("url must be tcp://host:port or ipc://path, not \"" + excerpt(url) + "\"");
 }
 
 Result<void> check_pool(ListedPool& pool, bool complete) {
@@ -194,7 +194,7 @@ public:
         out.clear();
         for (std::size_t i = 0; i < map.items.size(); ++i) {
             const Node& item = map.items[i];
-            const std::string where = "." + printable(map.keys[i]);
+            const std::string where = "." + excerpt(map.keys[i]);
             if (is_text(item, where) && !out.emplace(map.keys[i], text_of(item.scalar)).second)
                 problem(item, where, "is given twice");
         }
@@ -257,7 +257,7 @@ private:
             const auto k =
                 static_cast<std::size_t>(std::ranges::find(item.keys, p.field) - item.keys.begin());
             problem(k < item.items.size() ? item.items[k] : item,
-                    p.field.empty() ? where : where + "." + printable(p.field),
+                    p.field.empty() ? where : where + "." + excerpt(p.field),
                     printable(p.message, max_length));
         }
     }
@@ -275,7 +275,7 @@ private:
         for (std::size_t i = 0; i < map.items.size(); ++i) {
             const std::string& key = map.keys[i];
             const Node& item = map.items[i];
-            const std::string name = where + "." + printable(key);
+            const std::string name = where + "." + excerpt(key);
             const auto row = std::ranges::find_if(
                 rows, [&](const auto& r) { return r.section == section && r.name == key; });
             if (std::ranges::count(names, key) == 0) {
@@ -300,8 +300,7 @@ private:
         } else if (!is_text(item, where)) {
             return std::nullopt;
         } else if (field.name == "role" && !role_from(text_of(item.scalar))) {
-            value =
-                failure("must be prefill, decode or agg, not \"" + printable(text_of(item.scalar)) + "\"");
+            value = failure("must be prefill, decode or agg, not \"" + excerpt(text_of(item.scalar)) + "\"");
         }
         if (value) return *value;
         problem(item, where, value.error().message);

@@ -258,7 +258,7 @@ private:
         const bool agree = written ? written->port == number && number != 0 : listen == "off" && number == 0;
         if (!agree)
             problem("control_api_port",
-                    "conflicts with http.listen (" + printable(listen) + "); set only one of them");
+                    "conflicts with http.listen (" + excerpt(listen) + "); set only one of them");
     }
 
     void check_rest() {
@@ -292,7 +292,7 @@ private:
         if (const auto& bundle = c.metrics.pulling_ca_bundle) {
             std::error_code error;
             if (!std::filesystem::is_regular_file(*bundle, error)) {
-                problem("metric_pulling_prometheus_ca_bundle", "no such file: " + printable(*bundle));
+                problem("metric_pulling_prometheus_ca_bundle", "no such file: " + excerpt(*bundle));
             }
         }
         check_scrape_settings(c, has_traffic_source(), gathered_);
@@ -313,7 +313,7 @@ private:
         const auto address = host_port(http.listen);
         if (!address) {
             problem("http.listen", "must be host:port, such as 127.0.0.1:9086, or off; not \"" +
-                                       printable(http.listen) + "\"");
+                                       excerpt(http.listen) + "\"");
         } else if (!is_loopback(address->host) && !http.token_file) {
             problem("http.listen", "a non-loopback address requires http.token_file");
         }

@@ -100,7 +100,7 @@ public:
         PoolPlace place{text_of(name.scalar)};
         if (std::ranges::count(config_.pools, place.name, &PoolPlace::name) > 0)
             return problem(name, where + ".name",
-                           '"' + printable(place.name) + "\" is used twice; choose another name");
+                           '"' + excerpt(place.name) + "\" is used twice; choose another name");
         // The first setting adds the pool, and fails only for the name or the number of pools.
         if (const auto refused =
                 set_pool_field(config_.planner, {pool_setting_name(place.name, "role"), "decode"}, false))
@@ -136,7 +136,7 @@ private:
                 if (!out.emplace(key, &item).second) problem(item, where + key, "is given twice");
             } else if (std::ranges::none_of(names_, inside)) {
                 const std::string near = nearest_name(key, names_);
-                problem(item, where + printable(key),
+                problem(item, where + excerpt(key),
                         "unknown field" + (near.empty() ? "" : "; did you mean " + near + "?"));
             } else if (item.kind == Node::Kind::map) {
                 collect(item, where, key + ".", out);
@@ -199,7 +199,7 @@ void check_distinct(const AppConfig& config, std::vector<Problem>& out) {
             const auto owner = owners.emplace(std::string{field} + what, pool.name).first;
             if (owner->second != pool.name)
                 out.push_back(
-                    {pool_setting_name(pool.name, field), printable(what) + " already belongs to pool " +
+                    {pool_setting_name(pool.name, field), excerpt(what) + " already belongs to pool " +
                                                               owner->second + "; " + std::string{remedy}});
         };
         if (pool.component) claim("component", *pool.component, "give each pool its own component");
@@ -222,7 +222,7 @@ void check_listed(const AppConfig& config, const std::string& field, const std::
     for (const Listed& listed : list) {
         if (!listed.pool) continue;
         const auto pool = std::ranges::find(config.planner.pools, *listed.pool, &PoolConfig::name);
-        const std::string name = "pool " + printable(*listed.pool);
+        const std::string name = "pool " + excerpt(*listed.pool);
         if (pool == config.planner.pools.end()) {
             out.push_back({field, name + " is not in pools; add it there, or correct the name"});
         } else if (listed.role && listed.role != pool->role) {

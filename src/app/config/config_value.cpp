@@ -38,7 +38,7 @@ Result<FieldValue> parse_setting(const FieldInfo& field, const FieldValue& value
     if (parsed) parsed = coerce(field, *parsed);
     if (parsed) return parsed;
     const std::string hint = unit_warning(field, value);
-    return failure(name_unicode_spaces(parsed.error().message) + (hint.empty() ? "" : "; " + hint));
+    return failure(parsed.error().message + (hint.empty() ? "" : "; " + hint));
 }
 
 Result<FieldValue> parse_single(const FieldInfo& field, const Node& node) {

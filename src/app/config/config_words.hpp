@@ -4,15 +4,11 @@
 #include <string>
 #include <string_view>
 
+#include "core/printable.hpp"
+
 namespace dynaplan::app {
 
-// Text from outside as part of a one-line message: characters that cannot be printed become '?', what is
-// longer than `most` bytes is cut and ends with "...".
-std::string printable(std::string_view text, std::size_t most = 80);
-
-// The name of a Unicode space in `text`, such as "no-break space U+00A0", or empty if there is none.
-std::string_view find_unicode_space(std::string_view text);
-// Replaces each Unicode space with its name in angle brackets. printable() does this too.
-std::string name_unicode_spaces(std::string text);
+// As much of a word from a configuration as a message shows.
+inline std::string excerpt(std::string_view text) { return printable(text, 80); }
 
 }  // namespace dynaplan::app

@@ -37,7 +37,7 @@ void check_workload(const AppConfig& config, const std::string& field, const std
     if (slash == std::string::npos || !is_object_name(workload.substr(0, slash)) ||
         !is_object_name(workload.substr(slash + 1)))
         return problems.push_back(
-            {field, "must be KIND/NAME, such as deployment/vllm, not \"" + printable(workload) + '"'});
+            {field, "must be KIND/NAME, such as deployment/vllm, not \"" + excerpt(workload) + '"'});
     if (config.deployment.environment != DeployedBy::kubernetes)
         problems.push_back({field, "requires environment: kubernetes"});
     if (config.kubernetes.pod_deletion_cost && !canonical_workload(workload).starts_with("deployment/"))
@@ -78,7 +78,7 @@ void check_pool_workloads(const AppConfig& config, std::vector<Problem>& problem
             check_workload(config, field, *pool.workload, problems);
             const auto [owner, is_new] = owners.emplace(canonical_workload(*pool.workload), pool.name);
             if (!is_new)
-                problems.push_back({field, printable(*pool.workload) + " already belongs to pool " +
+                problems.push_back({field, excerpt(*pool.workload) + " already belongs to pool " +
                                                owner->second + "; give each pool its own workload"});
         } else if (!pool.component && config.deployment.environment == DeployedBy::kubernetes) {
             problems.push_back({field,
@@ -102,7 +102,7 @@ void check_workload_targets(const AppConfig& config, std::vector<Problem>& probl
                 of_pool ? pool->workload : config.kubernetes.workloads[entry.role.value_or(Role::decode)]))
             continue;
         problems.push_back({of_pool ? pool_setting_name(pool->name, "scrape.targets") : "scrape.targets",
-                            printable(*entry.workload) + " is not the workload of this " +
+                            excerpt(*entry.workload) + " is not the workload of this " +
                                 (of_pool ? "pool" : "model or role") + "; name that workload, or a service"});
     }
 }
@@ -113,7 +113,7 @@ void check_discovered_namespaces(const AppConfig& config, std::vector<Problem>& 
     for (const std::string& name : names) {
         if (name == "*" ? names.size() > 1 : !is_object_name(name))
             problems.push_back(
-                {field, "must be a list of namespaces, or only \"*\"; remove \"" + printable(name) + '"'});
+                {field, "must be a list of namespaces, or only \"*\"; remove \"" + excerpt(name) + '"'});
     }
 }
 

@@ -131,7 +131,7 @@ Result<std::string> target_url(std::string_view text) {
         if (text.find("://") != std::string_view::npos) return std::string{text};
         if (host_port(std::string{text.substr(0, text.find('/'))})) return "http://" + std::string{text};
     }
-    return failure("expected one URL or HOST:PORT, not \"" + printable(text) + "\"");
+    return failure("expected one URL or HOST:PORT, not \"" + excerpt(text) + "\"");
 }
 
 Result<void> check_worker_id(std::string_view id) {

@@ -33,12 +33,12 @@ std::string settings_text(const ModelVersion& version) {
 std::string surprises_of(const wire::ManagedWorkload& workload) {
     std::string text;
     for (const std::string& name : workload.dropped) {
-        text += " A rollback has removed " + printable(name) + ", and its value stays; to drop it, run " +
+        text += " A rollback has removed " + excerpt(name) + ", and its value stays; to drop it, run " +
                 "kubectl -n " + workload.name_space + " annotate " + workload.display_name() + ' ' +
-                printable(name) + "=\"\".";
+                excerpt(name) + "=\"\".";
     }
     for (const std::string& setting : workload.misplaced) {
-        text += ' ' + printable(setting) + " has no effect; make it an annotation of " +
+        text += ' ' + excerpt(setting) + " has no effect; make it an annotation of " +
                 workload.display_name() + " itself.";
     }
     return text;
@@ -71,7 +71,7 @@ ModelVerdict verdict_on_running(const ModelVersion& version, const std::string& 
         verdict.message += surprises;
         verdict.is_warning = verdict.is_warning || !surprises.empty();
         if (!workload.owner.empty())
-            verdict.message += " The " + printable(workload.owner) + " owns " + workload.display_name() +
+            verdict.message += " The " + excerpt(workload.owner) + " owns " + workload.display_name() +
                                ", and may remove the label at its next update, which ends the scaling; set "
                                "the label through the owner, or list the model in Dynaplan's configuration.";
     }

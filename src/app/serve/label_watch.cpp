@@ -7,9 +7,9 @@
 
 #include "app/adapters/jitter.hpp"
 #include "app/adapters/kube_access.hpp"
+#include "core/printable.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/base/date_time.hpp"
-#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -139,7 +139,7 @@ void LabelWatch::tell(const std::string& key, const connector::ManagedWatch::Obj
     told = {object, verdict, told.object.version == object.version ? told.count + 1 : 0, now, now};
     if (is_new)
         spdlog::log(verdict.is_warning ? spdlog::level::warn : spdlog::level::info, "discovery: {}: {}", key,
-                    wire::printable_ascii(verdict.message));
+                    printable(verdict.message));
 }
 
 void LabelWatch::write_event(const std::string& key, Told& told) {
@@ -147,7 +147,7 @@ void LabelWatch::write_event(const std::string& key, Told& told) {
     connector::KubeEvents& events =
         events_.try_emplace(told.object.reference.name_space, event_client_, instance_, warn).first->second;
     if (events.queued() >= events_at_once) return;
-    const std::string message = wire::printable_ascii(shortened_for_event(told.verdict.message));
+    const std::string message = printable(shortened_for_event(told.verdict.message));
     // Every replica of the planner arrives at the same number, so the API server keeps one Event. A workload
     // that was there before this process may have had that number from an earlier one.
     const bool is_older = told.object.is_as_first_listed && told.object.workload.created < begun_;

@@ -8,7 +8,7 @@
 #include "app/adapters/kube_pauses.hpp"
 #include "app/adapters/kube_pools.hpp"
 #include "app/serve/served_deployment.hpp"
-#include "wire/base/json_nearest.hpp"
+#include "core/printable.hpp"
 
 namespace dynaplan::app {
 
@@ -140,9 +140,9 @@ void ServedDeployment::announce_changes() {
     if (!kubernetes_ || !kubernetes_->fleet().trouble().empty()) return;
     const std::string problem = parts_.config_problem(name_);
     if (std::exchange(told_config_problem_, problem) == problem || problem.empty()) return;
-    kubernetes_->announce("ConfigInvalid", true,
-                          "Dynaplan keeps its previous configuration: " +
-                              wire::printable_ascii(problem.substr(0, longest_problem)));
+    kubernetes_->announce(
+        "ConfigInvalid", true,
+        "Dynaplan keeps its previous configuration: " + printable(problem, longest_problem));
 }
 
 }  // namespace dynaplan::app

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/assert.hpp"
+#include "core/printable.hpp"
 #include "discovery/card_worker.hpp"
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/discovery/instance_id.hpp"
@@ -43,15 +44,6 @@ std::string_view text_of(std::string_view cause) {
     const auto row =
         std::find_if(texts.begin(), texts.end(), [&](const Text& t) { return t.cause == cause; });
     return row == texts.end() ? cause : row->text;
-}
-
-// Keys come from outside: what a terminal would act upon is not repeated.
-std::string shown(std::string_view key) {
-    std::string text{key.substr(0, key_bytes_shown)};
-    std::replace_if(
-        text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == '\x7f'; },
-        '?');
-    return key.size() > key_bytes_shown ? text + "..." : text;
 }
 
 std::string place_of(const wire::EventScope& scope) {
@@ -230,7 +222,7 @@ void Roster::retry_left_out() {
 
 void Roster::refuse(std::string_view cause, std::string_view key) {
     const std::uint64_t times = ++counts_.refused[std::string{cause}];
-    std::string line = "discovery: " + shown(key) + ": " + std::string{text_of(cause)};
+    std::string line = "discovery: " + printable(key, key_bytes_shown) + ": " + std::string{text_of(cause)};
     if (times > 1) line += " (" + std::to_string(times) + " times so far)";
     const bool power_of_two = (times & (times - 1)) == 0;
     if (power_of_two && options_.on_remark) options_.on_remark(line);
@@ -254,7 +246,7 @@ std::vector<std::string> Roster::remarks() const {
             line += ' ' + options_.scope.name_space + '/' + w.component + '/' + w.endpoint;
         }
         if (!places.empty()) line += "; found workers under";
-        for (const std::string& place : places) line += ' ' + shown(place);
+        for (const std::string& place : places) line += ' ' + printable(place, key_bytes_shown);
         if (!places.empty()) line += " (check namespace and discovery.components)";
         lines.push_back(std::move(line));
     }

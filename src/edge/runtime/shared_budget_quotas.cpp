@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "core/plural.hpp"
+#include "core/printable.hpp"
 #include "runtime/shared_budget.hpp"
-#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::runtime {
 
@@ -230,7 +230,7 @@ void SharedBudget::add_shortages(std::size_t member, bool of_minimum, std::vecto
         const Gpus minimum = budget::minimum_of(own);
         if (grants[k].standing != budget::Standing::outranked || (grants[k].limit < minimum) != of_minimum)
             continue;
-        const std::string who = own.part.empty() ? "the model" : wire::printable_ascii(own.part);
+        const std::string who = own.part.empty() ? "the model" : printable(own.part);
         const std::string budgets = budgets_text(arbiter_.config(), own);
         if (of_minimum) {
             out.push_back(
@@ -261,9 +261,8 @@ std::vector<std::string> SharedBudget::problems(std::size_t member) const {
     for (const budget::Scope& scope : scopes) {
         const std::string type = types_of(own, scope).next;
         if (budget::listed_type(quotas, type) != budget::any_other) continue;
-        const std::string who = scopes.size() == 1
-                                    ? "the model"
-                                    : wire::printable_ascii(budget::ScopeCounts{planner, scope}.name());
+        const std::string who =
+            scopes.size() == 1 ? "the model" : printable(budget::ScopeCounts{planner, scope}.name());
         if (type.empty()) {
             out.push_back(
                 fmt::format("The GPU type of {} is unknown, so {}; give its pods a node selector for one "
@@ -273,7 +272,7 @@ std::vector<std::string> SharedBudget::problems(std::size_t member) const {
             out.push_back(
                 fmt::format("The GPU type of {}, {}, matches no single entry of gpu_budgets, so {}; add an "
                             "entry, or set gpu_type.",
-                            who, wire::printable_ascii(type.substr(0, longest_type)), effect));
+                            who, printable(type, longest_type), effect));
         }
     }
     return out;

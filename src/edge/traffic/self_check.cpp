@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "core/printable.hpp"
+
 namespace dynaplan::traffic {
 
 namespace {
@@ -19,9 +21,7 @@ std::string listed(const Names& names) {
     for (const std::string& name : names) {
         if (n++ == named_most) return out + " and " + std::to_string(names.size() - named_most) + " more";
         if (!out.empty()) out += ", ";
-        out += "'";
-        for (const char c : name.substr(0, length_most)) out += static_cast<unsigned char>(c) < ' ' ? '?' : c;
-        out += "'";
+        out += "'" + printable(name, length_most) + "'";
     }
     return out;
 }

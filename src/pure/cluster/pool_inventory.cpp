@@ -7,7 +7,7 @@
 #include "cluster/graph_state.hpp"
 #include "cluster/removal_order.hpp"
 #include "core/plural.hpp"
-#include "wire/base/json_nearest.hpp"
+#include "core/printable.hpp"
 
 namespace dynaplan::cluster {
 
@@ -15,7 +15,7 @@ namespace {
 
 std::string shown(const wire::Obstacle& cause) {
     constexpr std::size_t longest = 400;  // the scheduler's has a part for each kind of node
-    return wire::printable_ascii(cause.text().substr(0, longest));
+    return printable(cause.text(), longest);
 }
 
 }  // namespace

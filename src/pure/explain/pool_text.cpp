@@ -1,8 +1,8 @@
 #include "explain/pool_text.hpp"
 
 #include "core/plural.hpp"
+#include "core/printable.hpp"
 #include "wire/base/figures.hpp"
-#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::explain {
 
@@ -95,8 +95,7 @@ std::string obstacle_finding(const ObstacleResult& obstacle) {
         out += (out.empty() ? "" : ", and ") + pluralized(obstacle.disrupted.count(), "replica") +
                " will be removed";
     if (out.empty()) out = "Scaling does not take effect";
-    if (!obstacle.cause.empty())
-        out += " (" + wire::printable_ascii(obstacle.cause.substr(0, longest_cause)) + ")";
+    if (!obstacle.cause.empty()) out += " (" + printable(obstacle.cause, longest_cause) + ")";
     return (obstacle.pool.empty() ? "" : "Pool " + obstacle.pool + ": ") + out + ".";
 }
 

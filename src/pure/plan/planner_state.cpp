@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/fields/pool_fields.hpp"
+#include "core/printable.hpp"
 
 namespace dynaplan::plan {
 
@@ -68,14 +69,7 @@ bool take(std::string_view& rest, std::string_view& text) {
     return true;
 }
 
-// Stored text, made safe for one line of a log.
-std::string printable(std::string_view text) {
-    constexpr std::size_t longest = 160;
-    std::string out{text.substr(0, longest)};
-    std::ranges::replace_if(
-        out, [](char c) { return c < ' ' || c > '~'; }, '?');
-    return out;
-}
+constexpr std::size_t stored_text_shown = 160;
 
 struct Section {
     SectionId id;
@@ -127,13 +121,13 @@ Result<PlannerConfig> read_config(StateReader& in, std::vector<std::string>& dif
         if (find_field(field.first) != nullptr ||
             pool_setting(field.first).value_or(PoolSetting{}).field != nullptr)
             return false;
-        differences.push_back("unknown setting " + printable(field.first) + " is ignored");
+        differences.push_back("unknown setting " + printable(field.first, stored_text_shown) + " is ignored");
         return true;
     });
     PlannerConfig config;
     config.policy.algorithm = Algorithm::classic;  // a checkpoint without this setting predates the pipeline
     const std::vector<std::string> problems = set_fields(config, fields, false);
-    if (!problems.empty()) return failure("checkpoint: " + printable(problems.front()));
+    if (!problems.empty()) return failure("checkpoint: " + printable(problems.front(), stored_text_shown));
     return config;
 }
 
@@ -141,7 +135,7 @@ void compare_revision(LoadedState& loaded, std::string_view policy, std::uint32_
     const std::string own_policy = StoredState::policy_name(loaded.planner);
     const std::uint32_t own_revision = loaded.planner.policy().revision();
     if (policy == own_policy && revision == own_revision) return;
-    loaded.differences.push_back("written by policy " + printable(policy) + " revision " +
+    loaded.differences.push_back("written by policy " + printable(policy, stored_text_shown) + " revision " +
                                  std::to_string(revision) + "; now running " + own_policy + " revision " +
                                  std::to_string(own_revision));
 }

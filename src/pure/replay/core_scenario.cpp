@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "core/fields/config_field.hpp"
+#include "core/printable.hpp"
 #include "replay/json_at.hpp"
-#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::replay {
 
@@ -145,7 +145,7 @@ std::string parse_problem(const json::exception& e) {
     std::string text = e.what();
     if (const auto bracket = text.find("] "); bracket != std::string::npos) text.erase(0, bracket + 2);
     if (text.size() > most) text.replace(most, std::string::npos, "...");
-    return "invalid JSON: " + wire::printable_ascii(text);
+    return "invalid JSON: " + printable(text);
 }
 
 }  // namespace

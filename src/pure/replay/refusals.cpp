@@ -1,6 +1,6 @@
 #include "replay/refusals.hpp"
 
-#include "wire/base/json_nearest.hpp"
+#include "core/printable.hpp"
 
 namespace dynaplan::replay {
 
@@ -9,7 +9,7 @@ namespace {
 // Fit for one line on a terminal: whatever the bytes were, none of them moves the cursor.
 std::string shown(std::string_view text) {
     constexpr std::size_t shown_max = 120;
-    return wire::printable_ascii(text.substr(0, shown_max)) + (text.size() > shown_max ? "..." : "");
+    return printable(text, shown_max);
 }
 
 }  // namespace

@@ -4,20 +4,10 @@
 
 #include <unistd.h>
 
+#include "core/printable.hpp"
 #include "wire/base/pool_counts.hpp"
 
 namespace dynaplan::app {
-
-namespace {
-
-// What came over the network must not move a terminal's cursor.
-std::string harmless(const std::string& text) {
-    std::string out;
-    for (const char c : text) out += (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) ? '?' : c;
-    return out;
-}
-
-}  // namespace
 
 std::string readable(const SeenDecision& decision) {
     std::string counts;
@@ -30,9 +20,9 @@ std::string readable(const SeenDecision& decision) {
     add("prefill", decision.prefill);
     add("decode", decision.decode);
     std::string line = "decision " + std::to_string(decision.id) + ' ' +
-                       (decision.state.empty() ? "closed" : harmless(decision.state)) + counts;
-    if (!decision.reason.empty()) line += " (" + harmless(decision.reason) + ')';
-    if (!decision.published_at.empty()) line += ", " + harmless(decision.published_at);
+                       (decision.state.empty() ? "closed" : printable(decision.state)) + counts;
+    if (!decision.reason.empty()) line += " (" + printable(decision.reason) + ')';
+    if (!decision.published_at.empty()) line += ", " + printable(decision.published_at);
     if (!decision.pools.empty()) line += "; " + wire::pools_text(decision.pools);
     return line + runtime::removals_suffix(decision.remove_workers);
 }
@@ -44,6 +34,6 @@ bool print(const SeenDecision& decision, bool as_json) {
     return std::fwrite(line.data(), 1, line.size(), stdout) == line.size() && std::fflush(stdout) == 0;
 }
 
-void say(const std::string& what) { std::fprintf(stderr, "decisions: %s\n", harmless(what).c_str()); }
+void say(const std::string& what) { std::fprintf(stderr, "decisions: %s\n", printable(what).c_str()); }
 
 }  // namespace dynaplan::app

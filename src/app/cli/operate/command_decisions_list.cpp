@@ -8,6 +8,7 @@
 #include "app/cli/operate/text_table.hpp"
 #include "app/cli/period_flags.hpp"
 #include "app/usage/stored_usage.hpp"
+#include "core/printable.hpp"
 
 namespace dynaplan::app {
 
@@ -49,8 +50,8 @@ std::string decision_table(const nlohmann::ordered_json& history) {
                         decision.value("detail", "")});
     }
     return (rows.size() > 1 ? table_text(rows) : "No decisions are recorded.\n") +
-           terminal_text("Period: " + without_fraction(history.value("from", "")) + " to " +
-                         without_fraction(history.value("to", ""))) +
+           printable("Period: " + without_fraction(history.value("from", "")) + " to " +
+                     without_fraction(history.value("to", ""))) +
            ".\n";
 }
 
@@ -70,7 +71,7 @@ int run_decision_list(const DecisionListOptions& options) {
     if (!history) return tell_failure("decisions list", history.error().message, history.error().exit_code);
     for (const std::string& warning :
          history->at("deployments").at(0).value("warnings", std::vector<std::string>{}))
-        tell_lines("warning: ", {terminal_text(warning)});
+        tell_lines("warning: ", {printable(warning)});
     print_output(options.json ? history->dump() + '\n' : decision_table(*history));
     return exit_code::done;
 }

@@ -14,6 +14,7 @@
 #include "app/input/model_estimates.hpp"
 #include "app/input/prometheus_history.hpp"
 #include "core/plural.hpp"
+#include "core/printable.hpp"
 #include "estimate/estimate_json.hpp"
 #include "estimate/notes.hpp"
 
@@ -154,8 +155,7 @@ int run_estimate(const EstimateOptions& options) {
     tell_lines("warning: ", found->warnings);
     for (const estimate::Estimate& model : found->models) {
         for (const std::string& warning : model.warnings)
-            tell_lines("warning: ",
-                       {terminal_text(estimate::label_of(model, found->models) + ": " + warning)});
+            tell_lines("warning: ", {printable(estimate::label_of(model, found->models) + ": " + warning)});
     }
     const std::string json = estimate::estimate_json(found->models, request->settings, request->query.period);
     const std::string table = estimate_text(ordered_json::parse(json), options);

@@ -11,6 +11,7 @@
 #include "app/cli/operate/planner_client.hpp"
 #include "app/cli/operate/text_table.hpp"
 #include "app/cli/period_flags.hpp"
+#include "core/printable.hpp"
 #include "ledger/forgotten_period.hpp"
 
 namespace dynaplan::app {
@@ -33,9 +34,9 @@ int run_forget(const ForgetOptions& options) {
     const PlannerAnswer answer = call_planner(options.target, "POST", "/v1/forget", body);
     if (!answer) return tell_failure("forget", answer.error().message, answer.error().exit_code);
     for (const auto& row : answer->at("deployments")) {
-        print_output(terminal_text(row.value("name", "") + ": " + row.value("message", "")) + '\n');
+        print_output(printable(row.value("name", "") + ": " + row.value("message", "")) + '\n');
         for (const std::string& warning : row.value("warnings", std::vector<std::string>{}))
-            tell_lines("warning: ", {terminal_text(warning)});
+            tell_lines("warning: ", {printable(warning)});
     }
     return exit_code::done;
 }

@@ -10,6 +10,7 @@
 #include "app/cli/commands.hpp"
 #include "app/cli/operate/planner_client.hpp"
 #include "app/cli/operate/text_table.hpp"
+#include "core/printable.hpp"
 #include "wire/base/json_nearest.hpp"
 #include "wire/trace/history_scope.hpp"
 
@@ -28,13 +29,12 @@ void print_pauses(const nlohmann::ordered_json& answer) {
     for (const auto& row : answer.at("deployments")) {
         const std::string name = row.value("name", "") + ": ";
         const auto pause = row.value("pause", nlohmann::ordered_json{});
-        print_output(terminal_text(
-                         name + (pause.is_object() ? pause.value("message", "") : "Scaling is not paused.")) +
-                     '\n');
-        if (row.contains("warning"))
-            tell_lines("warning: ", {terminal_text(name + row.value("warning", ""))});
+        print_output(
+            printable(name + (pause.is_object() ? pause.value("message", "") : "Scaling is not paused.")) +
+            '\n');
+        if (row.contains("warning")) tell_lines("warning: ", {printable(name + row.value("warning", ""))});
     }
-    if (answer.contains("warning")) tell_lines("warning: ", {terminal_text(answer.value("warning", ""))});
+    if (answer.contains("warning")) tell_lines("warning: ", {printable(answer.value("warning", ""))});
 }
 
 // The planner writes to its store in the background. An operator may kill it right after this command.
@@ -56,7 +56,7 @@ int change_pause(const char* command, const ModelOptions& target, const std::str
     const PlannerAnswer answer = call_planner(target, method, path, body);
     if (!answer) {
         if (answer.error().body.contains("deployments")) print_pauses(answer.error().body);
-        return tell_failure(command, terminal_text(answer.error().message), answer.error().exit_code);
+        return tell_failure(command, printable(answer.error().message), answer.error().exit_code);
     }
     print_pauses(*answer);
     if (!await_store(target, answer))

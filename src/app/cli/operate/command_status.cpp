@@ -10,6 +10,7 @@
 #include "app/cli/operate/planner_client.hpp"
 #include "app/cli/operate/text_table.hpp"
 #include "app/input/files.hpp"
+#include "core/printable.hpp"
 #include "wire/base/figures.hpp"
 
 namespace dynaplan::app {
@@ -108,9 +109,7 @@ std::string status_text(const nlohmann::ordered_json& status) {
     const bool advises = std::ranges::any_of(status.at("deployments"), gives_advice);
     if (advises) rows.front().insert(rows.front().end() - 1, "ADVISED");
     std::string notes;
-    const auto warn = [&notes](const std::string& text) {
-        notes += "warning: " + terminal_text(text) + '\n';
-    };
+    const auto warn = [&notes](const std::string& text) { notes += "warning: " + printable(text) + '\n'; };
     const std::string config_error = status.value("config_error", "");
     if (!config_error.empty()) warn("the configuration file is not in force: " + config_error);
     std::optional<double> gpus = 0.0;  // unknown if that of any model is
@@ -125,7 +124,7 @@ std::string status_text(const nlohmann::ordered_json& status) {
             if (!told) warn(rows.back().front() + ": " + warning);
         }
         for (const std::string& note : row.value("notes", std::vector<std::string>{}))
-            notes += terminal_text(rows.back().front() + ": " + note) + '\n';
+            notes += printable(rows.back().front() + ": " + note) + '\n';
     }
     for (const std::string& warning : status.value("discovery_warnings", std::vector<std::string>{}))
         warn(warning);
@@ -168,8 +167,8 @@ std::string targets_text(const nlohmann::ordered_json& row, bool always) {
                            role_counts_text(option.at("replicas")),
                            role_counts_text(option.at("peak_replicas"))});
     }
-    return "\nTargets for " + terminal_text(row.value("name", "")) + ":\n" + table_text(latencies) +
-           (options.size() > 1 ? '\n' + table_text(options) : "") + terminal_text(targets.value("note", "")) +
+    return "\nTargets for " + printable(row.value("name", "")) + ":\n" + table_text(latencies) +
+           (options.size() > 1 ? '\n' + table_text(options) : "") + printable(targets.value("note", "")) +
            '\n';
 }
 

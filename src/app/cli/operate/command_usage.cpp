@@ -13,6 +13,7 @@
 #include "app/cli/operate/what_if_flags.hpp"
 #include "app/cli/period_flags.hpp"
 #include "app/usage/stored_usage.hpp"
+#include "core/printable.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/figures.hpp"
 
@@ -113,8 +114,8 @@ std::string savings_text(const ordered_json& usage) {
     }
     if (!scaled) return {};
     if (rows.size() > 2) rows.push_back(saving_row("total", total, with_cost));
-    const std::string yardstick = terminal_text(usage.value("yardstick", ""));
-    return "\n" + table_text(rows) + "\n" + terminal_text(usage.value("baseline", "")) + "\n" +
+    const std::string yardstick = printable(usage.value("yardstick", ""));
+    return "\n" + table_text(rows) + "\n" + printable(usage.value("baseline", "")) + "\n" +
            (yardstick.empty() ? "" : yardstick + "\n");
 }
 
@@ -160,8 +161,7 @@ std::string usage_text(const ordered_json& usage) {
 std::string csv_name(const std::string& name) {
     const bool formula =
         !name.empty() && std::string_view{"=+-@"}.find(name.front()) != std::string_view::npos;
-    return (formula ? "\"'" : "\"") + boost::algorithm::replace_all_copy(terminal_text(name), "\"", "\"\"") +
-           '"';
+    return (formula ? "\"'" : "\"") + boost::algorithm::replace_all_copy(printable(name), "\"", "\"\"") + '"';
 }
 
 std::string usage_csv(const ordered_json& usage, bool hourly) {
@@ -240,7 +240,7 @@ int run_usage(const UsageOptions& options) {
     if (!usage) return tell_failure("usage", usage.error().message, usage.error().exit_code);
     for (const ordered_json& row : usage->at("deployments")) {
         for (const std::string& warning : row.value("warnings", std::vector<std::string>{}))
-            tell_lines("warning: ", {terminal_text(row.value("name", "") + ": " + warning)});
+            tell_lines("warning: ", {printable(row.value("name", "") + ": " + warning)});
     }
     print_output(options.json  ? usage->dump() + '\n'
                  : options.csv ? usage_csv(*usage, options.hourly)

@@ -7,6 +7,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "app/cli/commands.hpp"
+#include "core/printable.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/http_status.hpp"
 #include "wire/base/json_nearest.hpp"
@@ -91,7 +92,7 @@ PlannerAnswer call_planner(const ModelOptions& options, const std::string& metho
     for (const auto& row : status->at("deployments")) {
         const std::string own = row.value("name", "");
         if (own == *name) return send_to(*place, method, own_target, body);
-        choices += (choices.empty() ? "" : ", ") + wire::printable_ascii(own);
+        choices += (choices.empty() ? "" : ", ") + printable(own);
     }
     return tl::unexpected{CommandFailure{
         exit_code::usage, "unknown model " + wire::in_quotes(*name) + "; choose one of: " + choices}};

@@ -3,15 +3,10 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/printable.hpp"
 #include "wire/base/figures.hpp"
 
 namespace dynaplan::app {
-
-std::string terminal_text(std::string text) {
-    std::ranges::replace_if(
-        text, [](unsigned char c) { return c < ' ' || c == '\x7f'; }, '?');
-    return text;
-}
 
 std::string table_text(const std::vector<TextRow>& rows) {
     constexpr std::size_t gap = 2;
@@ -23,7 +18,7 @@ std::string table_text(const std::vector<TextRow>& rows) {
     std::string out;
     for (const TextRow& row : rows) {
         for (std::size_t i = 0; i < row.size(); ++i) {
-            out += terminal_text(row[i]);
+            out += printable(row[i]);
             if (i + 1 < row.size()) out.append(widths[i] - row[i].size() + gap, ' ');
         }
         out += '\n';

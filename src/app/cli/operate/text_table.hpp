@@ -9,13 +9,14 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/printable.hpp"
+
 namespace dynaplan::app {
 
 using TextRow = std::vector<std::string>;
 
 // Aligned columns. Control characters, which a model's name may have, become question marks.
 [[nodiscard]] std::string table_text(const std::vector<TextRow>&);
-[[nodiscard]] std::string terminal_text(std::string);
 
 [[nodiscard]] std::optional<double> number_at(const nlohmann::ordered_json& object, const char* key);
 // Three significant digits, with all whole ones; a dash if it is unknown.
@@ -37,7 +38,7 @@ public:
     [[nodiscard]] std::string lines() const {
         std::string out;
         for (const auto& [text, models] : notes_)
-            out.append(terminal_text(models)).append(": ").append(terminal_text(text)).append(".\n");
+            out.append(printable(models)).append(": ").append(printable(text)).append(".\n");
         return out;
     }
 

@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "bus/nats/nats_key.hpp"
+#include "core/printable.hpp"
 
 namespace dynaplan::bus {
 
@@ -53,10 +54,7 @@ std::string with_words(natsStatus status, const char* words) {
     const std::size_t place = more.find("): ");
     if (more.starts_with('(') && place != std::string_view::npos) more.remove_prefix(place + 3);
     if (!more.empty() && more != text) text.append(" (").append(more).append(")");
-    for (char& c : text) {
-        if (static_cast<unsigned char>(c) < 0x20) c = ' ';
-    }
-    return text;
+    return printable_prose(text);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "connector/decision_record_json.hpp"
+#include "core/printable.hpp"
 #include "core/text.hpp"
 
 namespace dynaplan::connector {
@@ -17,11 +18,7 @@ using port::StoredState;
 constexpr std::size_t shown_max = 60;  // bytes of a bad value in a remark
 constexpr std::size_t remarks_max = 64;
 
-std::string shown(std::string_view value) {
-    std::string out = "\"";
-    for (const char c : value.substr(0, shown_max)) out += c >= ' ' && c < '\x7f' ? c : '?';
-    return out + (value.size() > shown_max ? "\"..." : "\"");
-}
+std::string shown(std::string_view value) { return '"' + printable(value, shown_max) + '"'; }
 
 }  // namespace
 

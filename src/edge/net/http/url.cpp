@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/ip/address.hpp>
 
+#include "core/printable.hpp"
 #include "core/text.hpp"
 #include "wire/base/percent.hpp"
 
@@ -18,9 +19,7 @@ constexpr const char* login_in_url =
 std::string quoted(std::string_view text) {
     // An address is short; the message stays one line whatever was handed in.
     constexpr std::size_t shown = 120;
-    std::string out = "'";
-    for (const char c : text.substr(0, shown)) out += static_cast<unsigned char>(c) < 0x20 ? '?' : c;
-    return out + (text.size() > shown ? "...'" : "'");
+    return "'" + printable(text, shown) + "'";
 }
 
 bool is_name(std::string_view host) {

@@ -8,6 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/printable.hpp"
 #include "net/http/http_status.hpp"
 #include "net/kube/kube_session.hpp"
 
@@ -31,11 +32,7 @@ std::string words_of(std::string_view body) {
     } else {
         text = std::string{body.substr(0, shown_max)};
     }
-    if (text.size() > shown_max) text = text.substr(0, shown_max) + "...";
-    std::replace_if(
-        text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == '\x7f'; },
-        ' ');
-    return text;
+    return printable_prose(text, shown_max);
 }
 
 // "nvidia.com" of "/apis/nvidia.com/v1beta1/..."; empty for the core group.

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/printable.hpp"
 #include "port/posix_disk.hpp"
 
 namespace dynaplan::net {
@@ -37,10 +38,9 @@ std::string tail_of(const port::FileDescriptor& file, std::size_t limit) {
     return text;
 }
 
-// ": TEXT" on one line of ASCII, or nothing.
+// ": TEXT" on one line, or nothing.
 std::string detail(std::string text) {
-    std::replace_if(
-        text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c > '~'; }, ' ');
+    text = printable_prose(text);
     text.erase(text.find_last_not_of(' ') + 1);
     return text.empty() ? text : ": " + text;
 }

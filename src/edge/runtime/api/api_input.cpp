@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/algorithm_choice.hpp"
+#include "core/printable.hpp"
 #include "core/text.hpp"
 
 namespace dynaplan::runtime {
@@ -16,9 +17,7 @@ namespace {
 
 std::string shown(std::string_view text) {
     constexpr std::size_t shown_most = 40;
-    std::string out = "'";
-    for (const char c : text.substr(0, shown_most)) out += c >= ' ' && c <= '~' ? c : '?';
-    return out + (text.size() > shown_most ? "...'" : "'");
+    return "'" + printable(text, shown_most) + "'";
 }
 
 bool parse_wait(std::string_view text, Seconds& out) {

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "core/fields/config_field.hpp"
+#include "core/printable.hpp"
 #include "core/text.hpp"
 
 namespace dynaplan {
@@ -13,13 +14,7 @@ namespace {
 // Long or unprintable text is shown cut and cleaned: an error message is one line.
 std::string quoted(std::string_view s) {
     constexpr std::size_t shown_max = 60;
-    std::string out = "\"";
-    for (const char c : s.substr(0, shown_max)) {
-        const auto byte = static_cast<unsigned char>(c);
-        out += byte < 0x20 || byte == 0x7f ? '?' : c;
-    }
-    if (s.size() > shown_max) out += "...";
-    return out + '"';
+    return '"' + printable(s, shown_max) + '"';
 }
 
 std::string joined(const std::vector<std::string_view>& words) {

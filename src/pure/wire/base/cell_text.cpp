@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "core/printable.hpp"
 #include "core/text.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/utf8.hpp"
@@ -116,15 +117,7 @@ std::string fold_name(std::string_view text) {
     return out;
 }
 
-std::string quote_cell(std::string_view text) {
-    std::string out{text.substr(0, value_bytes_max)};
-    const bool valid = is_utf8(out);
-    for (char& c : out) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (byte < 0x20 || byte == 0x7f || (byte > 0x7f && !valid)) c = '?';
-    }
-    return '"' + out + (text.size() > out.size() ? "...\"" : "\"");
-}
+std::string quote_cell(std::string_view text) { return '"' + printable(text, value_bytes_max) + '"'; }
 
 std::string significant_digits(double value, int digits) {
     std::array<char, 32> text{};

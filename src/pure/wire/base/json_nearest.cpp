@@ -3,6 +3,7 @@
 #include <cstddef>
 
 #include "core/edit_distance.hpp"
+#include "core/printable.hpp"
 
 namespace dynaplan::wire {
 
@@ -26,21 +27,7 @@ std::string_view nearest_name(std::string_view wrong, std::span<const std::strin
     return best;
 }
 
-std::string in_quotes(std::string_view text) {
-    std::string out = "'";
-    for (const char c : text.substr(0, looked_at_max)) {
-        const auto byte = static_cast<unsigned char>(c);
-        out += byte < 0x20 || byte == 0x7f ? '?' : c;
-    }
-    out += text.size() > looked_at_max ? "...'" : "'";
-    return out;
-}
-
-std::string printable_ascii(std::string_view text) {
-    std::string out;
-    for (const char c : text) out += c >= ' ' && c <= '~' ? c : '?';
-    return out;
-}
+std::string in_quotes(std::string_view text) { return "'" + printable(text, looked_at_max) + "'"; }
 
 std::string unknown_name(std::string_view what, std::string_view wrong,
                          std::span<const std::string_view> names) {

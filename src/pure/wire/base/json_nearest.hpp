@@ -14,9 +14,6 @@ namespace dynaplan::wire {
 // Text from outside in quotes, fit for a one-line message: control characters replaced, cut after 64 bytes.
 [[nodiscard]] std::string in_quotes(std::string_view text);
 
-// Text from outside with a question mark for each byte that is not printable ASCII.
-[[nodiscard]] std::string printable_ascii(std::string_view text);
-
 // "unknown key 'redy', did you mean 'ready'?"; `what` is the kind of name.
 [[nodiscard]] std::string unknown_name(std::string_view what, std::string_view wrong,
                                        std::span<const std::string_view> names);

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/pools.hpp"
+#include "core/printable.hpp"
 #include "wire/base/json_writer.hpp"
 
 namespace dynaplan::wire {
@@ -30,9 +31,7 @@ inline std::string pools_text(const PoolCounts& pools, const PoolCounts& before 
     std::string all;
     for (const PoolCount& pool : pools) {
         const auto from = dynaplan::count_of(before, pool.name);
-        std::string item = ", ";
-        // A name from a store or a server must not move a terminal's cursor.
-        for (const char c : pool.name) item += static_cast<unsigned char>(c) < ' ' || c == '\x7f' ? '?' : c;
+        std::string item = ", " + printable(pool.name);
         if (from && from != pool.replicas) item += ' ' + std::to_string(from->count()) + " ->";
         item += ' ' + std::to_string(pool.replicas.count());
         all += item;

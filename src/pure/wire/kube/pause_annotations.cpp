@@ -6,9 +6,9 @@
 #include <cstdint>
 
 #include "core/edit_distance.hpp"
+#include "core/printable.hpp"
 #include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
-#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::wire {
 
@@ -76,7 +76,7 @@ std::optional<std::string> pause_value_of(const nlohmann::json& object) {
     constexpr std::size_t longest = 200;
     auto value = text_at(object, {"metadata", "annotations", pause_annotation});
     if (!value || value->size() <= longest) return value;
-    return printable_ascii(value->substr(0, longest)).substr(0, longest / 2) + "...";
+    return printable(*value, longest / 2);
 }
 
 }  // namespace

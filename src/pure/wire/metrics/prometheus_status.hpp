@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/printable.hpp"
 #include "wire/base/json_nearest.hpp"
 #include "wire/metrics/metric_labels.hpp"
 
@@ -21,7 +22,7 @@ inline std::string server_message(std::string_view text) {
     constexpr std::size_t tail = 420;
     std::string line{text};
     if (line.size() > head + tail) line.replace(head, line.size() - head - tail, " ... ");
-    return printable_ascii(line);
+    return printable(line);
 }
 
 // A VictoriaMetrics cluster sets this, and no warning, when it could not read a storage node.

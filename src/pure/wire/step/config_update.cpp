@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/duration.hpp"
+#include "core/printable.hpp"
 #include "wire/base/json_at_path.hpp"
-#include "wire/base/json_nearest.hpp"
 
 namespace dynaplan::wire {
 
@@ -37,10 +37,7 @@ constexpr auto fields = std::to_array<UpdatableField>({
     {"ttft_ms"},
 });
 
-std::string printable(std::string_view name) {
-    constexpr std::size_t max_length = 60;
-    return printable_ascii(name.substr(0, max_length));
-}
+constexpr std::size_t name_bytes_shown = 60;
 
 bool is_request_id(std::string_view id) {
     constexpr std::size_t max_length = 128;
@@ -82,7 +79,7 @@ Result<std::vector<NamedValue>> read_config(const json* config) {
     for (const auto& item : config->items()) {
         const std::string& name = item.key();
         if (std::ranges::none_of(fields, [&](const UpdatableField& f) { return f.name == name; }))
-            return failure("config." + printable(name) +
+            return failure("config." + printable(name, name_bytes_shown) +
                            ": is not in supported_fields of GET /engine/planner/config");
         auto value = read_value(*dynaplan::find_field(name), item.value());
         if (!value) return failure("config." + name + ": " + value.error().message);
@@ -115,7 +112,8 @@ Result<ConfigUpdate> read_update(const json& root) {
                                                    "config",      "warmup_trace",      "cold_start"};
     for (const auto& item : root.items()) {
         if (std::find(keys.begin(), keys.end(), item.key()) == keys.end())
-            return failure(printable(item.key()) + ": unknown key; settings go under config");
+            return failure(printable(item.key(), name_bytes_shown) +
+                           ": unknown key; settings go under config");
     }
     const auto instance = text_at(root, {"instance_id"});
     if (!instance) return failure("instance_id: must be the string from GET /engine/planner/config");
