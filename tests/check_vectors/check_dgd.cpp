@@ -14,6 +14,7 @@
 #include "cluster/graph_facts.hpp"
 #include "cluster/graph_scaling.hpp"
 #include "cluster/graph_state.hpp"
+#include "support/graph_fault_names.hpp"
 #include "wire/kube/graph_pools.hpp"
 #include "wire/kube/kube_api.hpp"
 #include "wire/plane/endpoint_name.hpp"

@@ -130,7 +130,8 @@ public:
 
 private:
     void deliver(double at_s, const FpmArrived& report) {
-        while (planner_.next_wake() <= at_seconds(at_s)) take(planner_.wake(planner_.next_wake()));
+        while (planner_.next_wake() <= at_seconds(at_s))
+            take(planner_.step({planner_.next_wake(), TickDue{}}));
         take(planner_.step({at_seconds(at_s), report}));
     }
     void take(const Effects& effects) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "score/batch_loads.hpp"
+#include "support/conclude.hpp"
 #include "support/field_fleet.hpp"
 #include "trial/dispatched_fleet.hpp"
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "support/conclude.hpp"
 #include "support/scraping_planner.hpp"
 
 namespace dynaplan::support {

@@ -11,6 +11,7 @@
 #include "core/assert.hpp"
 #include "engines/engine_reader.hpp"
 #include "plan/planner.hpp"
+#include "support/conclude.hpp"
 #include "support/scraped_engine.hpp"
 #include "trial/trial.hpp"
 

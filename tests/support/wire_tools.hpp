@@ -13,6 +13,7 @@
 #include "wire/base/percent.hpp"
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/fpm/fpm_error.hpp"
+#include "wire/kube/kube_metadata.hpp"
 
 namespace dynaplan::wire {
 
@@ -35,6 +36,9 @@ ChannelUse use_of(const ChannelRecord& channel, std::string_view topic);
 
 // From the text of `card_json`. Nothing when it is not JSON; a card that is not an object says nothing.
 std::optional<ModelCard> parse_model_card(std::string_view json);
+
+// What parse_kube_worker reads from an object that has this JSON as its `spec.data`.
+Result<KubeRecords> parse_kube_records(std::string_view data);
 
 // The inverse of key_of_file_name.
 inline std::string file_name_of(std::string_view relative_key) {

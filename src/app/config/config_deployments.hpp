@@ -47,9 +47,6 @@ struct ModelDefaults {
 [[nodiscard]] LoadedConfig load_discovered(ConfigRequest, SplitDocument common, const DeploymentEntry&);
 // Loads the named entry of the document. The file of the request is not read.
 [[nodiscard]] LoadedConfig load_listed(ConfigRequest, const SplitDocument&, const std::string& name);
-[[nodiscard]] inline bool is_discovered(const LoadedConfig& loaded) {
-    return loaded.share && loaded.share->discovered;
-}
 
 // Everything that `serve` runs.
 struct LoadedDeployments {

@@ -41,21 +41,6 @@ GraphResult<std::optional<std::string>> model_of_pools(const wire::WorkerGraph& 
 
 }  // namespace
 
-std::string_view to_string(GraphFault fault) {
-    switch (fault) {
-        case GraphFault::role_not_found: return "sub_component_not_found";
-        case GraphFault::role_duplicate: return "duplicate_sub_component";
-        case GraphFault::model_not_found: return "model_name_not_found";
-        case GraphFault::model_mismatch: return "deployment_model_name_mismatch";
-        case GraphFault::user_model_mismatch: return "user_model_name_mismatch";
-        case GraphFault::gpus_not_given: return "gpu_count_not_found";
-        case GraphFault::gpus_invalid: return "gpu_count_invalid";
-        case GraphFault::no_targets: return "empty_target_replicas";
-        case GraphFault::target_invalid: return "invalid_target";
-    }
-    return "";
-}
-
 std::string text_of(const GraphProblem& problem) {
     const std::string role = problem.role ? std::string{to_string(*problem.role)} : std::string{"any role"};
     switch (problem.fault) {

@@ -30,8 +30,6 @@ enum class GraphFault : std::uint8_t {
     no_targets,      // a scaling request for nobody
     target_invalid,  // one that names a role twice, or a count below 0
 };
-// The specification's name of the kind, for metrics and machines: "sub_component_not_found", ...
-std::string_view to_string(GraphFault);
 
 struct GraphProblem {
     GraphFault fault{};

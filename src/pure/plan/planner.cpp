@@ -32,14 +32,6 @@ Effects Planner::step(const Event& event) {
     return std::move(effects_);
 }
 
-Effects Planner::wake(TimePoint now) {
-    effects_.clear();
-    if (!started_) start(now);
-    run_due(now, true);
-    now_ = std::max(now_, now);
-    return std::move(effects_);
-}
-
 void Planner::start(TimePoint at) {
     started_ = true;
     now_ = at;

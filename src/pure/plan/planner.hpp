@@ -54,8 +54,6 @@ public:
     explicit Planner(const PlannerConfig&);
 
     [[nodiscard]] Effects step(const Event&);
-    // Runs every wake-up that is due at or before `now`, and nothing else: what a timer does.
-    [[nodiscard]] Effects wake(TimePoint now);
 
     // A restored planner goes on at `now`: ticks that fell due while nobody ran it are not made up for, and
     // the set of engines is not complete until it has settled (DESIGN 5.3). Not an event: a checkpoint has to

@@ -58,16 +58,6 @@ ScaleTo decision_for(const sim::FleetConfig& fleet, PerRole<Replicas> targets) {
     return scale;
 }
 
-Outcome conclude(sim::Fleet& fleet, TimePoint end, std::vector<TickNote> notes) {
-    std::vector<Event> ignored;
-    fleet.run_until(end, ignored);
-    Outcome o;
-    o.course = course_of(fleet, end, course_stretch);
-    o.notes = std::move(notes);
-    const ScoreCard card = score(fleet, o.course, o.notes, end);
-    return completed(std::move(o), fleet, card);
-}
-
 Outcome play(const Setup& setup, sim::Fleet& fleet, const Advance& advance) {
     const TimePoint start = setup.fleet.start;
     const TimePoint end = start + setup.length;

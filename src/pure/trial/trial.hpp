@@ -72,9 +72,6 @@ sim::FleetConfig unobserved(sim::FleetConfig);
 // The decision for these targets, in a fleet with at most one pool for each role.
 ScaleTo decision_for(const sim::FleetConfig&, PerRole<Replicas>);
 
-// Runs the fleet until `end` and scores it.
-Outcome conclude(sim::Fleet&, TimePoint end, std::vector<TickNote> notes = {});
-
 // Moves a fleet on to the given time, and returns the notes of a planner's ticks since the last call.
 using Advance = std::function<std::vector<TickNote>(TimePoint)>;
 

@@ -8,6 +8,7 @@
 #include "cluster/graph_cost.hpp"
 #include "cluster/graph_facts.hpp"
 #include "cluster/graph_state.hpp"
+#include "support/graph_fault_names.hpp"
 
 namespace dynaplan::cluster {
 namespace {

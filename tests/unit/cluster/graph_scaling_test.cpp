@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cluster/graph_scaling.hpp"
+#include "support/graph_fault_names.hpp"
 
 namespace dynaplan::cluster {
 namespace {

@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/conclude.hpp"
 #include "trial/schedule.hpp"
 
 using namespace dynaplan;

@@ -147,6 +147,14 @@ bool scan_engine_key(std::string_view message, EngineKey& out) {
     return false;
 }
 
+Result<KubeRecords> parse_kube_records(std::string_view data) {
+    if (json_of(data).is_discarded()) return failure("spec.data: invalid JSON");
+    const auto worker =
+        parse_kube_worker(R"({"metadata":{"name":"w"},"spec":{"data":)" + std::string{data} + "}}");
+    if (!worker) return tl::unexpected{worker.error()};
+    return worker->records;
+}
+
 FpmJsonReader::FpmJsonReader() : parser_{std::make_unique<DomParser>()} {}
 FpmJsonReader::~FpmJsonReader() = default;
 

@@ -47,12 +47,6 @@ Result<KubeRecords> records_of(const json& data) {
 
 }  // namespace
 
-Result<KubeRecords> parse_kube_records(std::string_view data) {
-    const json value = json_of(data);
-    if (value.is_discarded()) return failure("spec.data: invalid JSON");
-    return records_of(value);
-}
-
 Result<KubeWorker> parse_kube_worker(std::string_view object) {
     const json value = json_of(object);
     if (!value.is_object()) return failure("DynamoWorkerMetadata: not a JSON object");

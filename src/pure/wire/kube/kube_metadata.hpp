@@ -25,10 +25,8 @@ struct KubeWorker {
 };
 
 // `spec.data`: an object, or a text that holds one. A map may be missing or null, meaning empty. Ids are
-// those in the records: the maps' keys need not be keys of a store. Fails when it is not JSON or no object.
-Result<KubeRecords> parse_kube_records(std::string_view data);
-
-// The whole object. Fails as above, and without a name; an object without spec.data has no records.
+// those in the records: the maps' keys need not be keys of a store. Fails when it is not JSON or no object,
+// and without a name. An object without spec.data has no records.
 Result<KubeWorker> parse_kube_worker(std::string_view object);
 
 }  // namespace dynaplan::wire

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "support/wire_tools.hpp"
 #include "wire/kube/kube_metadata.hpp"
 
 namespace dynaplan::wire {
