@@ -48,6 +48,16 @@ class Errors(unittest.TestCase):
         for command in (*COMMANDS, "meson setup plain"):
             self.assertRegex(self.failure(command), r"sudo apt-get install -y --no-install-recommends libzip-dev libzmq3-dev\n")
 
+    def test_another_system_gets_a_list(self):
+        self.add_program("apt-get", "exit 100")
+        release = self.checkout / "os-release"
+        release.write_text('ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\n')
+        setup = self.checkout / "tools/setup"
+        setup.write_text(setup.read_text().replace(" zip.h ", " absent/zip.h ").replace("/etc/os-release", str(release)))
+        output = self.failure("tools/setup --for build")
+        self.assertRegex(output, r"absent/zip.h +\(Debian package libzip-dev\)\nInstall them with your system's package manager")
+        self.assertNotIn("apt-get", output)
+
     def test_failed_download_of_the_plot_library(self):
         self.add_program("npm", "exit 1")
         self.assertIn("Check your network and npm settings", self.failure("meson setup plain"))

@@ -12,7 +12,7 @@ namespace dynaplan {
 namespace {
 
 // Long or unprintable text is shown cut and cleaned: an error message is one line.
-std::string quoted(std::string_view s) {
+std::string in_double_quotes(std::string_view s) {
     constexpr std::size_t shown_max = 60;
     return '"' + printable(s, shown_max) + '"';
 }
@@ -38,7 +38,7 @@ std::string shown(const FieldValue& v) {
     const auto* text = std::get_if<std::string>(&v);
     if (text == nullptr) return text_of(v);
     const auto word = trim_blanks(*text);
-    return word.size() < 40 && parsed<double>(word) ? std::string{word} : quoted(*text);
+    return word.size() < 40 && parsed<double>(word) ? std::string{word} : in_double_quotes(*text);
 }
 
 std::optional<bool> boolean_of(const FieldValue& v) {
@@ -102,7 +102,7 @@ Result<FieldValue> coerce_enumeration(const FieldInfo& f, const FieldValue& v) {
     const auto* text = std::get_if<std::string>(&v);
     if (text == nullptr) return failure("must be " + joined(f.values) + ", not " + shown(v));
     if (std::ranges::find(f.values, *text) != f.values.end()) return v;
-    std::string message = "must be " + joined(f.values) + ", not " + quoted(*text);
+    std::string message = "must be " + joined(f.values) + ", not " + in_double_quotes(*text);
     const std::vector<std::string> candidates(f.values.begin(), f.values.end());
     if (const auto near = nearest_name(*text, candidates); !near.empty()) {
         message += "; did you mean " + near + "?";
