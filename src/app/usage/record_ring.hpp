@@ -2,8 +2,10 @@
 // processes may write to one: each adds only the time that is not counted yet, under a lock. Calls block.
 #pragma once
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -64,9 +66,10 @@ public:
             warnings.push_back("cannot read " + *path_ + ": " + port::reason_of(errno));
         std::int64_t damaged = 0;
         std::int64_t newer = 0;
+        Slots slots;
         for (std::int64_t index = std::max(first, last - format_.records + 1); index <= last; ++index) {
-            auto record =
-                file.is_open() ? read_one(file.get(), index) : tl::unexpected{wire::NoRecord::empty};
+            if (file.is_open() && index >= slots.end) slots = read_slots(file.get(), index, last);
+            auto record = file.is_open() ? record_in(slots, index) : tl::unexpected{wire::NoRecord::empty};
             // A record that is being written looks damaged for a moment.
             if (!record && record.error() == wire::NoRecord::damaged) record = read_one(file.get(), index);
             damaged += !record && record.error() == wire::NoRecord::damaged ? 1 : 0;
@@ -94,15 +97,38 @@ private:
         return index % format_.records * static_cast<off_t>(wire::ring_record_bytes);
     }
 
-    // A slot holds an older record until the ring comes round.
-    [[nodiscard]] tl::expected<Record, wire::NoRecord> read_one(int file, std::int64_t index) const {
-        std::string bytes(wire::ring_record_bytes, '\0');
-        const ssize_t size = ::pread(file, bytes.data(), bytes.size(), offset_of(index));
-        if (size < 0) return tl::unexpected{wire::NoRecord::damaged};
+    // The slots of the indexes from `first` to before `end`.
+    struct Slots {
+        std::int64_t first = 0;
+        std::int64_t end = std::numeric_limits<std::int64_t>::min();
+        std::optional<std::string> bytes{};  // fewer at the end of the file; empty if the read failed
+    };
+
+    // As many as one call can read, because a call for each slot takes longer than decoding it.
+    [[nodiscard]] Slots read_slots(int file, std::int64_t first, std::int64_t last) const {
+        constexpr std::int64_t most = 128;
+        const std::int64_t count =
+            std::min({last - first + 1, format_.records - first % format_.records, most});
+        std::string bytes(static_cast<std::size_t>(count) * wire::ring_record_bytes, '\0');
+        const ssize_t size = ::pread(file, bytes.data(), bytes.size(), offset_of(first));
+        if (size < 0) return {first, first + 1};
         bytes.resize(static_cast<std::size_t>(size));
-        auto record = format_.decode(bytes);
+        return {first, first + count, std::move(bytes)};
+    }
+
+    // A slot holds an older record until the ring comes round.
+    [[nodiscard]] tl::expected<Record, wire::NoRecord> record_in(const Slots& slots,
+                                                                 std::int64_t index) const {
+        if (!slots.bytes) return tl::unexpected{wire::NoRecord::damaged};
+        const std::string_view bytes = *slots.bytes;
+        const std::size_t at = static_cast<std::size_t>(index - slots.first) * wire::ring_record_bytes;
+        auto record = format_.decode(bytes.substr(std::min(at, bytes.size()), wire::ring_record_bytes));
         if (record && record->index != index) return tl::unexpected{wire::NoRecord::empty};
         return record;
+    }
+
+    [[nodiscard]] tl::expected<Record, wire::NoRecord> read_one(int file, std::int64_t index) const {
+        return record_in(read_slots(file, index, index), index);
     }
 
     static void keep_later(Records& records, const Record& record) {

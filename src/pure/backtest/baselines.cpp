@@ -34,29 +34,41 @@ struct TunedRun {
     std::optional<HpaSettings> settings;
 };
 
-// Searches for the highest utilization that misses at most `allowed`.
-void tune_utilization(const Course& course, HpaSettings hpa, double allowed, TunedRun& best) {
+// Searches for the highest utilization that misses at most `allowed`. Up to the utilization `costly`, the HPA
+// is known to cost no less than the best. Returns that bound with what the search has added.
+double tune_utilization(const Course& course, HpaSettings hpa, double allowed, double costly,
+                        TunedRun& best) {
     double missing = 1.0;
     double reaching = 0.1;
     for (int i = 0; i < hpa_bisections; ++i) {
         hpa.utilization = std::midpoint(missing, reaching);
+        if (hpa.utilization <= costly) {
+            reaching = hpa.utilization;
+            continue;
+        }
         ShadowRun run = run_hpa(course, hpa);
         const bool reached = run.missed <= allowed;
         const bool cheaper = run.replica_s < best.run.replica_s;
-        if (!reached && !cheaper) return;  // a lower utilization only costs more
+        if (reached || !cheaper) costly = hpa.utilization;
+        if (!reached && !cheaper) break;  // a lower utilization only costs more
         (reached ? reaching : missing) = hpa.utilization;
         if (reached && cheaper) best = {std::move(run), hpa};
     }
+    return costly;
 }
 
 TunedRun cheapest_hpa(const Course& course, const ShadowRun& fixed, double fixed_replicas, double allowed) {
     TunedRun best{fixed, std::nullopt};
+    // A longer window or a higher minimum only costs more, so each search inherits the bound of those before.
+    std::array<double, hpa_minimum_shares.size()> costly{};
     for (const double window_s : hpa_windows_s) {
         double last_minimum = -1.0;
-        for (const double share : hpa_minimum_shares) {
-            const double minimum = std::ceil(share * fixed_replicas);
-            if (std::exchange(last_minimum, minimum) != minimum)
-                tune_utilization(course, {.window_s = window_s, .minimum = minimum}, allowed, best);
+        double bound = 0.0;
+        for (std::size_t i = 0; i < costly.size(); ++i) {
+            const double minimum = std::ceil(hpa_minimum_shares.at(i) * fixed_replicas);
+            if (std::exchange(last_minimum, minimum) == minimum) continue;
+            bound = costly.at(i) = tune_utilization(course, {.window_s = window_s, .minimum = minimum},
+                                                    allowed, std::max(bound, costly.at(i)), best);
         }
     }
     return best;
