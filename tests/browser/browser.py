@@ -142,8 +142,12 @@ class Browser:
         """"light" or "dark", as the system would say."""
         self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": look}])
 
+    def unfold(self) -> None:
+        self.ask("document.querySelectorAll('details.fold').forEach((fold) => { fold.open = true; })")
+
     def draw_all(self) -> dict[str, str]:
-        """Waits for all panels without scrolling. Returns "yes" for each drawn panel and "unknown" for each without data."""
+        """Unfolds all panels, and waits for them without scrolling. Returns "yes" for each drawn one and "unknown" for each without data."""
+        self.unfold()
         states = "Object.fromEntries([...document.querySelectorAll('.chart')].map((c) => [c.parentNode.id, c.dataset.drawn || '']))"
         return self.until(states, lambda drawn: bool(drawn) and all(drawn.values()))
 

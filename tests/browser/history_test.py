@@ -62,7 +62,8 @@ class History(unittest.TestCase):
             self.assertEqual((max(filter(None, lines["ready"])), lines["decision"]), (2, [2]))
             self.assertTrue(any(lines["load"]) and any(lines["attainment"]))
             choose(browser, "900")
-            browser.until("document.querySelector('#replicas .chart')?.layout?.width > 1000 && !location.search")
+            browser.until("((chart) => chart?.clientWidth > 700 && chart.layout?.width === chart.clientWidth)"
+                          "(document.querySelector('#replicas .chart')) && !location.search")
             self.assertEqual(browser.complaints, [])
 
     def write_two_weeks(self) -> int:

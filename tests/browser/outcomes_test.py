@@ -99,7 +99,7 @@ class Outcomes(unittest.TestCase):
         for panel, name, last in (("ttft", "measured mean", 400), ("unserved", "waiting", 2), ("rejected", "rejected", 9)):
             self.assertEqual(lines(panel)[name][-1][1], last)
         [shaded] = browser.ask("document.querySelector('#attainment .chart').layout.shapes")
-        self.assertEqual([x for x, _ in attainment["prefill estimated"] if shaded["x0"] <= x <= shaded["x1"]], [])
+        self.assertEqual([x for x, _ in attainment["estimated"] if shaded["x0"] <= x <= shaded["x1"]], [])
         self.assertRegex(browser.text("#attainment"), r"(?s)estimated and measured.*it is unknown.*traffic\.scrape_urls")
         tiles = browser.ask(TILES)
         self.assertEqual((tiles["SLO attainment"]["value"], tiles["SLO attainment (measured)"]["value"]), ("Unknown", "25%"))

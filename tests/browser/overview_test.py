@@ -54,6 +54,7 @@ class Overview(unittest.TestCase):
                 self.assertEqual((code, total[2:]), (["code", "smallest fixed fleet", *7 * "–"], chat[2:]))
                 self.assertIn("code: less than a day is too short", browser.text("#usage"))
                 self.assertEqual(browser.ask("document.querySelectorAll('#usage [data-level=good]').length"), 0)
+                self.assertIn("Useful time is the share", browser.text("#usage"))
                 self.assertIn("best possible HPA", browser.text("#usage"))
                 self.assertLessEqual(browser.ask("Math.max(document.documentElement.scrollWidth,"
                                                  " ...[...document.querySelectorAll('.table')].map((table) => table.scrollWidth))"), width)
@@ -109,6 +110,18 @@ class Overview(unittest.TestCase):
             found = browser.until(lines, lambda found: found["code"][-1] > 0)
             self.assertEqual((levels(found["budget"]), levels(found["code"])[:2], levels(found["chat"])), ([8, 5], [3, 0], [3]))
             browser.picture(PICTURES / "overview-past.png", whole_page=True)
+            self.assertEqual(browser.complaints, [])
+
+    def test_the_columns_of_useful_time_batch_tokens_and_gaps(self) -> None:
+        planner = self.enterContext(Models(DYNAPLAN, self.folder, {"chat": 0, "code": 0}, QUICK)).serve()
+        with Browser() as browser:
+            browser.visit(planner.url + "/")
+            browser.until(rows("usage"), lambda found: len(found) >= 3)
+            usage = planner.call("GET", "/v1/usage")[1]
+            for row, batch, missing in zip((*usage["deployments"], usage["total"]), (1_234_567, 0, 1_234_567), (0.0001, 2, 2.0001)):
+                row |= {"useful_ratio": 0.5, "batch_tokens": batch, "hours_without_data": missing}
+            shown = browser.ask(f"writeUsage({json.dumps(usage)}), {rows('usage')}")
+            self.assertEqual([row[-3:] for row in shown[:3]], [["50%", "1,234,567", "–"], ["50%", "0", "2 h"], ["50%", "1,234,567", "2 h"]])
             self.assertEqual(browser.complaints, [])
 
     def test_a_models_name_stays_text(self) -> None:

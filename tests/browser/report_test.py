@@ -74,6 +74,7 @@ class Report(unittest.TestCase):
         page = self.page("day", "--hours", "24", "--rate", "200", "--budget", "96")
         with Browser(height=1080) as browser:
             browser.open(page)
+            browser.unfold()
             browser.until("[...document.querySelectorAll('#replicas .chart, #ttft .chart, #itl .chart')].every((c) => c.dataset.drawn === 'yes')")
             browser.picture(PICTURES / "readme.png")
             self.assertEqual(browser.complaints, [])
@@ -132,9 +133,10 @@ class Report(unittest.TestCase):
         with Browser() as browser:
             browser.call("Emulation.setTimezoneOverride", timezoneId="Asia/Kolkata")
             browser.open(page)
+            browser.unfold()
             for zone, name, hour in (("utc", "UTC ", "00:"), ("local", "UTC+05:30", "05:")):
                 browser.ask(f"Object.assign(document.getElementById('zone'), {{value: '{zone}'}}).dispatchEvent(new Event('change'))")
-                browser.until(f"document.querySelector('#replicas .xtick')?.textContent.startsWith('{hour}')")
+                browser.until(f"document.querySelector('#first-charts .xtick')?.textContent.startsWith('{hour}')")
                 self.assertIn(name, browser.text("#run"))
                 self.assertEqual([browser.text(f"#{table} td")[:3] for table in ("recent", "decisions")], [hour, hour])
             self.assertEqual(browser.complaints, [])
@@ -154,8 +156,8 @@ class Report(unittest.TestCase):
             })()"""))
             browser.point_at(place[0] - 40, place[1] + 40)
             browser.point_at(*place)
-            shown = browser.until("document.querySelector('#replicas .hoverlayer').textContent", bool)
-            reason = decision.split("</b>")[1].split("<br>")[0].strip()
+            shown = browser.until("document.querySelector('#explained:not([hidden])')?.innerText", bool)
+            reason = decision.splitlines()[0].rpartition("(")[2].removesuffix(")")
             self.assertRegex(reason, r"^[a-z_]+$")
             self.assertIn(reason, shown)
             self.assertIn("estimated ITL", shown)

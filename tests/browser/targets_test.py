@@ -41,6 +41,7 @@ class Targets(unittest.TestCase):
                 browser.until("document.getElementById('now').dataset.state === 'live'")
                 self.assertIn("only measured", browser.text("#alerts"))
                 self.assertNotRegex(browser.text("#figures"), "attainment|target of")
+                browser.unfold()
                 self.assertIn("no targets are set", browser.text("#totals"))
                 self.assertLessEqual(browser.ask("document.documentElement.scrollWidth"), width)
                 browser.until("document.querySelector('#panels .chart[data-drawn]') !== null")

@@ -82,8 +82,9 @@ def main(dynaplan: pathlib.Path, readme_ledgers: pathlib.Path) -> None:
             models.done.set()
             planner.stop()
             subprocess.run([dynaplan, "report", "journal", "--deployment", "chat"], cwd=name, check=True, capture_output=True)
+        with Browser(1366, 660) as browser:
             browser.open(pathlib.Path(name) / "report.html")
-            browser.draw_all()
+            browser.until("document.querySelectorAll('#first-charts .chart[data-drawn=yes]').length === 3")
             browser.picture(ROOT / "docs" / "report.png")
 
 

@@ -167,11 +167,12 @@ function whyOf(role, why) {
 // [role, sentences] for each role that the decision is about.
 const why = (decision) => ROLES.filter((role) => decision.why && decision.why[role]).map((role) => [role, whyOf(role, decision.why[role])]);
 
+// For explainOnHover(), which sets it as text.
 function decisionHover(run, decision, role) {
-  const lines = [`<b>${run.withRole(role, change(decision, role))}</b>   ${plain(decision.reason)}`, plain(describe(decision).text), plain(fate(decision))];
+  const lines = [`${run.withRole(role, change(decision, role))}: ${describe(decision).text} (${decision.reason})`, `${run.time.text(decision.t)}, ${fate(decision)}`];
   if (decision.times > 1) lines.push(`proposed ${decision.times} times`);
   for (const [of, sentences] of why(decision)) {
-    if (of === role) lines.push('', ...sentences.map(plain));
+    if (of === role) lines.push('', ...sentences);
   }
-  return lines.join('<br>');
+  return lines.join('\n');
 }

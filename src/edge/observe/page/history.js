@@ -6,7 +6,7 @@ const HISTORY_REFRESH_MS = 60000;
 
 const HISTORY_CHARTS = [
   {
-    id: 'past-replicas', title: 'Load and replicas', unit: 'replicas', height: 280,
+    id: 'past-replicas', title: 'Load and replicas', unit: 'replicas', share: 9,
     about: 'The load is in fully used replicas. With pools, both lines count the capacity of the first pool. Triangles mark decisions, and pauses are shaded.',
     traces: (run) => run.roles().flatMap((role) => [
       ...run.trace('load', {role, label: run.withRole(role, 'load'), color: run.roles().length > 1 ? role : 'fleet', width: 1}),
@@ -15,9 +15,7 @@ const HISTORY_CHARTS = [
     ]),
   },
   {
-    id: 'past-attainment', title: 'SLO attainment', unit: '% of requests', height: 200,
-    // An axis from 0 would hide a miss of a few percent.
-    range: (traces) => [Math.min(90, ...traces.flatMap((trace) => trace.y).filter((y) => y !== null)) - 1, 101],
+    id: 'past-attainment', title: 'SLO attainment', unit: '%', share: 5, range: attainmentRange,
     about: 'Measured where a source reported latencies, and otherwise estimated.',
     traces: (run) => [
       ...run.trace('attainment', {label: 'attainment', color: 'fleet'}),
@@ -25,7 +23,7 @@ const HISTORY_CHARTS = [
     ],
   },
   {
-    id: 'past-gpus', title: 'GPUs', unit: 'GPUs', height: 170, about: 'Includes replicas that were starting or terminating.',
+    id: 'past-gpus', title: 'GPUs', unit: 'GPUs', share: 6, about: 'Includes replicas that were starting or terminating.',
     traces: (run) => run.trace('gpus', {label: 'held', color: 'fleet', width: 2, steps: true}),
   },
 ];
@@ -72,19 +70,25 @@ function writePastSummary({data, time}) {
 function drawPast(run) {
   document.getElementById('past').hidden = false;
   writePastSummary(run);
-  const table = document.getElementById('past-decisions');
-  for (const chart of HISTORY_CHARTS) {
-    if (!document.getElementById(chart.id)) table.before(chartCard(chart));
-    const traces = chart.traces(run);
-    document.getElementById(chart.id).hidden = !traces.length;
-    const layout = {...look.layout(chart.height), showlegend: true, shapes: shadedPeriods(run, 'paused')};
+  const stack = document.getElementById('past-charts');
+  if (!stack.children.length) stack.append(...HISTORY_CHARTS.map((chart) => stackedCard(chart, chart.title, chart.about)));
+  const charts = HISTORY_CHARTS.map((chart) => ({chart, card: document.getElementById(chart.id), traces: chart.traces(run)}));
+  for (const {card, traces} of charts) card.hidden = !traces.length;
+  stack.hidden = charts.every(({card}) => card.hidden);
+  for (const {chart, card, traces} of charts.filter((one) => !one.card.hidden)) {
+    const layout = {...stackLayout(look.layout(), card), showlegend: true, shapes: shadedPeriods(run, 'paused')};
     if (chart.range) layout.yaxis.range = chart.range(traces);
-    if (traces.length) drawChart(chart.id, run.time, traces, layout, chart.unit);
+    drawChart(chart.id, run.time, traces, layout, chart.unit);
   }
   const rows = run.data.decisions.map((decision) => [...pastDecisionCells(run, decision), decision.detail]).reverse();
   const columns = [...decisionColumns(run), {name: 'Detail', kind: 'prose'}];
   fill('past-decisions', [element('h2', 'Decisions'), element('p', rows.length ? 'Newest first.' : 'No decisions are recorded in this period.'),
                           ...(rows.length ? [dataTable('Past decisions', columns, rows)] : [])]);
+}
+
+function keepPastFitted(redraw) {
+  new ResizeObserver(() => requestAnimationFrame(redraw)).observe(document.getElementById('past-charts'));
+  window.addEventListener('beforeprint', redraw);
 }
 
 // Shows a period in place of the live charts. The page's address has the period, so that it can be shared.
@@ -96,6 +100,7 @@ class HistoryView {
     [this.span, this.form] = ['span', 'past-period'].map((id) => document.getElementById(id));
     this.span.append(element('optgroup', HISTORY_PERIODS.map(([value, text]) => element('option', text, {value})), {label: 'Stored history'}));
     this.form.hidden = false;
+    keepPastFitted(() => this.period && this.run && drawPast(this.run));
     this.form.onsubmit = (event) => {
       event.preventDefault();
       this.showBetween(this.inputs().map((input) => input.valueAsNumber - timeZone.offset));
@@ -125,7 +130,7 @@ class HistoryView {
     this.form.elements.unzoom.hidden = !unzoomed;
     document.body.classList.toggle('past', period !== null);
     document.getElementById('past').hidden = !period;
-    window.history.replaceState(null, '', period ? `?${new URLSearchParams(period)}` : location.pathname);
+    window.history.replaceState(null, '', period ? `?${new URLSearchParams(period)}` : location.pathname + location.hash);
     if (!period) return;
     this.span.value = !period.to && HISTORY_PERIODS.some(([last]) => last === period.last) ? period.last : 'chosen';
     this.refresh();

@@ -20,8 +20,8 @@ class Run {
     const repeats = (row) => guards.some(({reason, role}) => reason === row.reason && role === (row.role ?? role));
     return [...guards, ...this.data.spans.filter((row) => describe(row).ends && !repeats(row))];
   }
-  // `text` after the role's name, which mode agg leaves out.
-  withRole(role, text, separator = ' ') { return this.data.run.mode === 'agg' ? text : role + separator + text; }
+  // `text` after the role's name, which a model with one role leaves out.
+  withRole(role, text, separator = ' ') { return this.roles().length > 1 ? role + separator + text : text; }
   // See sideBySide().
   lane(role) { return role && this.roles().length > 1 ? 0.5 - ROLES.indexOf(role) : 0; }
   line(name, role = '') { return this.lines.get(`${name}.${role}`); }
@@ -42,11 +42,18 @@ class Run {
 
 const highestOf = (traces) => traces.reduce((most, trace) => trace.y.reduce((a, b) => Math.max(a, b ?? 0), most), 0);
 
+// An axis from 0 would hide a miss of a few percent.
+function attainmentRange(traces) {
+  const lowest = traces.flatMap((trace) => trace.y).reduce((least, y) => Math.min(least, y ?? least), 90);
+  const margin = (100 - lowest) / 15;
+  return [lowest - margin, 100 + margin];
+}
+
 // Counts are often equal. Shifts each trace by a few pixels per `lane`, so that none hides another. Tooltips keep the exact count.
 function sideBySide(traces) {
   const step = Math.min(0.25, 0.018 * highestOf(traces.filter((trace) => trace.visible !== 'legendonly')));
   return traces.map(({lane, ...trace}) => !lane ? trace : {
-    ...trace, y: trace.y.map((y) => y && y + lane * step), customdata: trace.y, hovertemplate: trace.hovertemplate.replace('%{y', '%{customdata'),
+    ...trace, y: trace.y.map((y) => y && y + lane * step), customdata: trace.y, hovertemplate: trace.hovertemplate?.replace('%{y', '%{customdata'),
   });
 }
 
@@ -118,7 +125,7 @@ function decisionTraces(run) {
         symbol: decisions.map((decision) => (grows(decision, role) > 0 ? 'triangle-up' : 'triangle-down') + (done(decision) ? '' : '-open')),
         color: look.color(role), size: 9, line: {color: decisions.map((d) => look.color(done(d) ? 'card' : 'limit')), width: 1.2},
       },
-      text: decisions.map((decision) => decisionHover(run, decision, role)), hovertemplate: '%{text}<br><br>%{x}<extra></extra>',
+      text: decisions.map((decision) => decisionHover(run, decision, role)), hoverinfo: 'none',
     }];
   });
 }

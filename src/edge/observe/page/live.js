@@ -15,6 +15,7 @@ class Live {
     this.report = null;  // what drawReport gave
     this.state = null;  // the newest one
     this.data = null;  // the newest response of /v1/run, also while the charts are paused
+    this.row = null;  // the model's newest row of /v1/status
     this.earlier = [];  // the last stored decisions before the data begin
     this.past = new HistoryView(() => this.paused);
     this.heard = Date.now();
@@ -25,8 +26,8 @@ class Live {
   }
 
   start() {
-    document.title = 'Dynaplan';
-    document.querySelector('h1').textContent = 'Dynaplan';
+    document.title = servedDeployment ? `Dynaplan: ${servedDeployment}` : 'Dynaplan';
+    document.querySelector('h1').textContent = document.title;
     document.getElementById('now').hidden = false;
     const pause = document.getElementById('pause');
     pause.hidden = false;
@@ -75,7 +76,8 @@ class Live {
     this.asking = true;
     this.wanted = false;
     try {
-      const answer = await fetch('v1/run');
+      const [answer, status] = await Promise.all([fetch('v1/run'), fetchJson('v1/status')]);
+      this.row = status?.deployments[0] ?? null;
       if (answer.ok) this.take(await answer.json());
     } catch {
       this.connected = false;  // the stream's end says the same
@@ -143,7 +145,7 @@ class Live {
     if (name === 'stale') text += `: last tick ${duration(Math.round(this.silence()))} ago`;
     const level = warnings ? 'warn' : {live: 'good', stale: 'bad', disconnected: 'bad'}[name] ?? 'none';
     fill('connection', [element('p', text, {class: 'state', 'data-level': level})]);
-    if (this.state) writeStatus(this.state, this.data, this.state.now + (this.connected ? age : 0));
+    if (this.state) writeStatus(this.state, this.data, this.row, this.state.now + (this.connected ? age : 0));
   }
 
   redraw() {

@@ -3,6 +3,9 @@
 const OVERVIEW_STATUS_MS = 2000;
 const USAGE_REFRESH_MS = 60000;
 const USAGE_PERIODS = [['24h', 'Last 24 hours'], ['7d', 'Last 7 days'], ['30d', 'Last 30 days'], ['400d', 'Last 400 days']];
+// The moments since the last tick are no gap.
+const LEAST_GAP_S = 60;
+const USEFUL_TIME = 'Useful time is the share of the GPU time that the work would fill if every replica ran at the limit of the targets.';
 
 const orDash = (value, text = number) => typeof value === 'number' ? text(value) : '–';
 const amount = (value) => value < 1000 ? number(value) : grouped.format(Math.round(value));
@@ -38,7 +41,8 @@ function savingTable({deployments, total, baseline, yardstick}) {
   const names = ['Hours', 'Its GPU-hours', 'Real GPU-hours', 'GPU-hours saved', ...(withCost ? ['Its cost', 'Real cost', 'Cost saved'] : [])];
   const rows = deployments.map((row) => savingCells(row.name, row, withCost));
   if (rows.length > 1) rows.push(savingCells(element('strong', 'Total'), total, withCost));
-  return [labelledTable('Saving', ['Model', 'Baseline', ...names.map((name) => ({name, kind: 'number'}))], rows), element('p', `${baseline} ${yardstick}`)];
+  return [element('h2', 'Saving'), labelledTable('Saving', ['Model', 'Baseline', ...names.map((name) => ({name, kind: 'number'}))], rows),
+          element('p', `${baseline} ${yardstick}`)];
 }
 
 // `fleet` is the beginning of its keys.
@@ -52,7 +56,7 @@ function usageCells(name, row, withAdvice, withBatch) {
           orDash(row.cost_per_million_tokens), orDash(row.requests, amount), orDash(row.attainment, percentText),
           ...(withAdvice ? [otherFleet(row, 'advised') + (row.advice_reliable ? '' : ' *')] : []),
           orDash(row.useful_ratio, (share) => `${Math.round(100 * share)}%`), ...(withBatch ? [orDash(row.batch_tokens, amount)] : []),
-          row.gaps ? duration(3600 * row.hours_without_data) : '–'];
+          3600 * row.hours_without_data >= LEAST_GAP_S ? duration(3600 * row.hours_without_data) : '–'];
 }
 
 // Each text once, with the models that have it.
@@ -72,9 +76,13 @@ function writeUsage(usage) {
   const rows = usage.deployments.map((row) => usageCells(row.name, row, withAdvice, withBatch));
   if (rows.length > 1) rows.push(usageCells(element('strong', 'Total'), usage.total, withAdvice, withBatch));
   const [from, to] = [usage.from, usage.to].map((time) => timeZone.text(Date.parse(time)).slice(0, 16));
-  fill('usage', [element('h2', 'Cost and saving'), element('p', `${from} to ${to} ${timeZone.name()}.`),
-                 labelledTable('Cost', ['Model', ...names.map((name) => ({name, kind: 'number'}))], rows), ...savingTable(usage),
+  fill('usage', [element('h2', 'Cost'), element('p', `${from} to ${to} ${timeZone.name()}.`),
+                 labelledTable('Cost', ['Model', ...names.map((name) => ({name, kind: 'number'}))], rows),
+                 element('p', `${USEFUL_TIME}${withBatch ? ' It includes batch work.' : ''}`), ...savingTable(usage),
                  ...usageNotes(usage.deployments).map((text) => element('p', text, {class: 'note', 'data-level': 'warn'}))]);
+  // On a model's page the card is folded. Notes only qualify its figures, but warnings must be seen.
+  const warnings = document.querySelector('.fold #usage') ? usage.deployments.flatMap((row) => row.warnings) : [];
+  fill('usage-warnings', warnings.map((text) => element('p', `Cost: ${text}`, {class: 'note', 'data-level': 'warn'})));
 }
 
 // On a phone each row becomes a card, whose cells show the name of their column.
@@ -222,8 +230,9 @@ class Overview {
     if (!this.status) return;
     const {deployments, config_error: broken, discovery_warnings: discovery = []} = this.status;
     const own = (row) => row.warnings.filter((text) => text !== row.activity && !text.startsWith('The configuration')).map((text) => [`${row.name}: ${text}`, 'warn']);
-    const notes = [...(broken ? [[`The configuration file is not in force: ${broken}`, 'bad']] : []),
-                   ...[...discovery.map((text) => [text, 'warn']), ...deployments.flatMap(own)].slice(0, OVERVIEW_ROWS)];
+    const warnings = [...discovery.map((text) => [text, 'warn']), ...deployments.flatMap(own)];
+    const notes = [...(broken ? [[`The configuration file is not in force: ${broken}`, 'bad']] : []), ...warnings.slice(0, OVERVIEW_ROWS)];
+    if (warnings.length > OVERVIEW_ROWS) notes.push([`${counted(warnings.length - OVERVIEW_ROWS, 'more warning')}: run dynaplan status.`, 'warn']);
     fill('alerts', notes.map(([text, level]) => element('p', text, {class: 'note', 'data-level': level})));
     fill('figures', overviewTiles(this.status));
     fill('models', [element('h2', 'Models'), element('p', 'The load is in replicas. A ~ marks an estimated attainment.'),

@@ -1,11 +1,11 @@
 // The panels, in their order: what each says, when it has nothing to say, and what it draws. `traces(run)` gives what the plot
 // library draws; where it is empty the panel is hidden and listed with `unknown`. `needs` names a line without which the rest says
-// nothing.
+// nothing. Those with a `share` of its height are on the first screen, and FOLDS places the others.
 
 const panels = [
   {
-    id: 'replicas', title: 'Replicas', wide: true, height: 300, hover: 'closest',
-    about: 'Triangles mark decisions, hollow if refused, failed or a dry run. Hover over one for its explanation.',
+    id: 'replicas', title: 'Replicas', share: 8, hover: 'closest',
+    about: 'Triangles mark decisions, hollow if refused, failed or a dry run. Hover for the explanation.',
     unknown: 'No replica counts were recorded.',
     traces: (run) => [
       ...run.roles().flatMap((role) => {
@@ -20,6 +20,27 @@ const panels = [
       ...decisionTraces(run),
     ],
     whole: true,
+  },
+  {
+    id: 'traffic', title: (run) => run.line('observed_rps') ? 'Load' : 'Load (estimated)', unit: 'requests/s', share: 6,
+    about: 'Arriving requests. Observed rates and forecasts require traffic metrics.',
+    unknown: 'No traffic metrics were received, and the policy has no estimate from engine metrics.',
+    traces: (run) => [
+      ...bandTrace(run, 'forecast_rps_low', 'forecast_rps_high', {label: '80% prediction interval', color: 'forecast'}),
+      ...arrivals(run, {label: 'estimated from engine metrics', color: 'good', width: 1.2}),
+      ...run.trace('observed_rps', {label: 'observed', color: 'fleet', width: 2}),
+      ...run.trace('forecast_rps', {label: forecastName(run), color: 'forecast', dash: 'dash'}),
+    ],
+  },
+  {
+    id: 'attainment', unit: '%', share: 7, range: attainmentRange,
+    title: (run) => `SLO attainment${sourcesOf(run, 'attainment')}`,
+    about: (run) => 'Recent requests that met the targets' +
+      (run.line('measured_attainment') ? '; rejected ones missed them.' : ', of those that reached an engine.') +
+      (run.line('attainment_unknown') ? ` In the shaded periods it is unknown. ${UNKNOWN_ATTAINMENT}` : ''),
+    unknown: 'No requests were served, no targets are set, or the classic policy ran.',
+    traces: (run) => attainmentTraces(run),
+    layout: (run) => ({shapes: shadedPeriods(run, 'attainment_unknown')}),
   },
   {
     id: 'pool-replicas', title: 'Replicas by pool', unit: 'replicas', whole: true, hidden: (run) => !poolsOf(run).length,
@@ -48,16 +69,6 @@ const panels = [
     traces: (run) => latency(run, 'itl', 'decode'),
   },
   {
-    id: 'attainment', unit: '% of requests', wide: true,
-    title: (run) => `SLO attainment${sourcesOf(run, 'attainment')}`,
-    about: (run) => 'Share of recent requests that met the targets.' +
-      (run.line('measured_attainment') ? ' Rejected requests count as missed.' : ' The estimate covers only requests that reached an engine.') +
-      (run.line('attainment_unknown') ? ` In the shaded periods it is unknown. ${UNKNOWN_ATTAINMENT}` : ''),
-    unknown: 'No requests were served, or the classic policy ran.',
-    traces: (run) => attainmentTraces(run),
-    layout: (run) => ({shapes: shadedPeriods(run, 'attainment_unknown')}),
-  },
-  {
     id: 'unserved', title: 'Waiting requests (measured)', unit: 'requests', whole: true,
     about: 'Requests that wait in front of the engines, such as in a router.',
     unknown: 'No frontend reported its queue.',
@@ -68,17 +79,6 @@ const panels = [
     about: 'Requests that the frontend rejected for lack of capacity.',
     unknown: 'No frontend reported rejections.',
     traces: (run) => run.trace('rejected_rps', {label: 'rejected', color: 'limit', width: 2}),
-  },
-  {
-    id: 'traffic', title: (run) => run.line('observed_rps') ? 'Request rate' : 'Request rate (estimated)', unit: 'requests/s',
-    about: 'Arriving requests. Observed rates and forecasts require traffic metrics.',
-    unknown: 'No traffic metrics were received, and the policy has no estimate from engine metrics.',
-    traces: (run) => [
-      ...bandTrace(run, 'forecast_rps_low', 'forecast_rps_high', {label: '80% prediction interval', color: 'forecast'}),
-      ...arrivals(run, {label: 'estimated from engine metrics', color: 'good', width: 1.2}),
-      ...run.trace('observed_rps', {label: 'observed', color: 'fleet', width: 2}),
-      ...run.trace('forecast_rps', {label: forecastName(run), color: 'forecast', dash: 'dash'}),
-    ],
   },
   {
     id: 'lengths', title: 'Sequence lengths', unit: 'tokens',
@@ -97,8 +97,8 @@ const panels = [
   },
   {
     id: 'kv', title: 'KV cache usage', unit: (run) => kvCapacityKnown(run) ? '% of capacity' : 'tokens', hover: 'closest',
-    about: (run) => engineAbout(run, 'kv_tokens', 'One line per engine. Includes queued decode requests, so it can exceed the capacity.'),
-    unknown: 'No sample had decode requests.',
+    about: (run) => engineAbout(run, 'kv_tokens', 'One line per engine. Includes queued requests, so it can exceed the capacity.'),
+    unknown: 'No sample had requests that generate tokens.',
     traces: (run) => engineTraces(run, 'kv_tokens', kvCapacityKnown(run)),
   },
   {
@@ -116,7 +116,7 @@ const panels = [
   {
     id: 'gpus', title: 'GPUs', unit: 'GPUs',
     about: 'GPUs used by ready replicas.',
-    unknown: 'GPUs per replica unknown. Set prefill_engine_num_gpu and decode_engine_num_gpu.',
+    unknown: (run) => `GPUs per replica unknown. Set ${run.roles().map((role) => `${role}_engine_num_gpu`).join(' and ')}.`,
     needs: 'gpus_in_use', whole: true,
     traces: (run) => [
       ...run.trace('gpus_in_use', {label: 'in use', color: 'fleet', width: 2, steps: true, fill: 'tozeroy', fillcolor: look.faint('fleet', 0.12)}),
@@ -164,7 +164,7 @@ const panels = [
     traces: (run) => spanTraces(run, tickReasons(run)),
   },
   ...ROLES.map((role) => ({
-    id: `model-${role}`, title: (run) => 'Forward pass time' + (run.data.run.mode === 'agg' ? '' : `: ${role}`), timeless: true, hover: 'closest', unit: 'ms',
+    id: `model-${role}`, title: (run) => 'Forward pass time' + (run.roles().length > 1 ? `: ${role}` : ''), timeless: true, hover: 'closest', unit: 'ms',
     hidden: (run) => !run.roles().includes(role),
     about: (run) => modelAbout(run, role),
     unknown: 'No samples, or the journal was written by an incompatible version.',

@@ -10,6 +10,7 @@ const panelText = (run, value) => typeof value === 'function' ? value(run) : val
 const panelTraces = (run, panel) => panel.needs && !['', ...ROLES].some((role) => run.line(panel.needs, role)) ? [] : panel.traces(run);
 
 function panelCard(panel) {
+  if (panel.share) return stackedCard(panel);
   const chart = element('div', [], {class: 'chart', role: 'img'});
   return element('section', [element('h2'), element('p'), chart], {class: panel.wide ? 'card wide' : 'card', id: panel.id});
 }
@@ -17,35 +18,38 @@ function panelCard(panel) {
 // Labels the panels and reserves their space. Panels without data are hidden and listed in one folded section.
 function arrangePanels(run, shown) {
   const empty = [];
+  const missing = [];
   // The traces are only counted here, so their timestamps need no formatting.
   const probe = Object.assign(Object.create(run), {x: (line) => line.t});
   for (const panel of shown) {
     const card = document.getElementById(panel.id);
-    const [heading, caption, chart] = card.children;
-    const [title, about] = [panel.title, panel.about].map((value) => panelText(run, value));
+    const [heading, caption, chart] = card.querySelectorAll('h2, p, .chart');
+    const [title, about, unknown] = [panel.title, panel.about, panel.unknown].map((value) => panelText(run, value));
     heading.textContent = title;
     caption.textContent = about;
     chart.setAttribute('aria-label', `${title}. ${about}`);
-    chart.style.minHeight = `${panelHeight(run, panel)}px`;
+    if (!panel.share) chart.style.minHeight = `${panelHeight(run, panel)}px`;
     card.hidden = !panelTraces(probe, panel).length;
     if (card.hidden) {
       if (chart.dataset.drawn === 'yes') Plotly.purge(chart);
       run.time.plots.delete(chart);
       chart.dataset.drawn = 'unknown';
-      empty.push(element('li', [element('strong', `${title}: `), panel.unknown]));
+      empty.push(element('li', [element('strong', `${title}: `), unknown]));
+      if (panel.share) missing.push(element('div', [element('strong', `${title}: `), unknown]));
     } else if (chart.dataset.drawn === 'unknown') {
       delete chart.dataset.drawn;
     }
   }
+  fill('first-missing', missing);
   fill('empty', empty.length ? [element('summary', `${counted(empty.length, 'chart')} without data`), element('ul', empty)] : []);
 }
 
 function panelHeight(run, panel) {
   const rows = panel.rows ? new Set(panel.rows(run).map(rowName)).size : 0;
-  return rows ? 48 + 26 * rows : panel.height || 230;
+  return rows ? 48 + 26 * rows : 230;
 }
 
-const wholeTicks = (highest) => highest < 8 ? {dtick: 1} : {};
+const wholeTicks = (highest, most = 8) => highest < most ? {dtick: 1} : highest < 2 * most ? {dtick: 2} : {};
 
 function panelLayout(run, panel, traces) {
   const layout = look.layout(panelHeight(run, panel));
@@ -57,7 +61,8 @@ function panelLayout(run, panel, traces) {
   let unit = panelText(run, panel.unit);
   const stacked = traces.some((trace) => trace.stackgroup);
   const highest = stacked ? sumOf(traces, (trace) => highestOf([trace])) : panel.whole || panel.latency ? highestOf(traces) : 0;
-  if (panel.whole) Object.assign(layout.yaxis, wholeTicks(highest));  // of replicas and GPUs there are no halves
+  if (panel.whole) Object.assign(layout.yaxis, wholeTicks(highest, panel.share ? 5 : 8));  // of replicas and GPUs there are no halves
+  if (panel.range) layout.yaxis.range = panel.range(traces);
   // A queue of a minute would press the target to the ground.
   const target = panel.latency ? run.data.run[`target_${panel.id}_ms`] : null;
   if (target && highest > 8 * target) {
@@ -75,21 +80,28 @@ function panelLayout(run, panel, traces) {
   if (own.xaxis) Object.assign(layout.xaxis, own.xaxis, {title: {...layout.xaxis.title, ...own.xaxis.title}, fixedrange: true});
   if (own.xaxis) layout.margin.b = 40;
   layout.shapes = own.shapes ?? [];
-  return layout;
+  return panel.share ? stackLayout(layout, document.getElementById(panel.id)) : layout;
 }
 
 function drawPanel(run, panel) {
   const card = document.getElementById(panel.id);
   const chart = card.querySelector('.chart');
-  if (!card.offsetParent) return;  // it is hidden
+  if (isFolded(card) || !card.offsetParent) return;  // it is hidden
   const traces = panelTraces(run, panel);
   // The width changes when a neighbor appears.
   Plotly.react(chart, panel.whole ? sideBySide(traces) : traces, {...panelLayout(run, panel, traces), width: chart.clientWidth}, {...config, responsive: false});
-  if (!panel.timeless && !run.time.plots.has(chart)) run.time.add(chart);
+  if (!panel.timeless && !run.time.plots.has(chart)) {
+    run.time.add(chart);
+    if (panel.id === 'replicas') explainOnHover(chart);
+  }
   chart.dataset.drawn = 'yes';
 }
 
-// Draws panels one after the other, so that the first is seen while the next is drawn. Those near the window come first.
+const chartOf = (panel) => document.querySelector(`#${panel.id} .chart`);
+const fitsCard = (chart) => chart.layout?.width === chart.clientWidth && chart.layout.height === chart.clientHeight;
+
+// Draws panels one after the other, so that the first is seen while the next is drawn. Those near the window come first,
+// and folded ones wait until they are opened.
 class PanelQueue {
   constructor(run, panels) {
     this.run = run;
@@ -106,11 +118,23 @@ class PanelQueue {
       this.go();
     }, {rootMargin: '400px'});
     for (const panel of panels) observer.observe(document.getElementById(panel.id));
+    const resized = new ResizeObserver((entries) => this.soon((chart) => entries.some(({target}) => target === chart) && !fitsCard(chart)));
+    for (const panel of panels) resized.observe(chartOf(panel));
+    document.addEventListener('toggle', ({target}) => this.soon((chart) => target.contains(chart)), true);
+  }
+
+  // Draws the chosen charts anew, also off screen.
+  soon(isChosen) {
+    for (const panel of this.panels.filter((one) => isChosen(chartOf(one)))) {
+      this.due.add(panel);
+      this.drawnAt.delete(panel);
+    }
+    this.go();
   }
 
   go() {
     if (this.busy) return;
-    const due = this.panels.filter((panel) => this.due.has(panel) && !document.getElementById(panel.id).hidden);
+    const due = this.panels.filter((panel) => this.due.has(panel) && !document.getElementById(panel.id).hidden && !isFolded(chartOf(panel)));
     const outdated = (panel) => Date.now() - (this.drawnAt.get(panel) ?? 0) > OFF_SCREEN_REDRAW_MS;
     const next = due.find((panel) => !this.drawnAt.has(panel) && this.near.has(panel)) ?? due.find(outdated) ??
                  due.find((panel) => this.near.has(panel));
@@ -128,7 +152,7 @@ class PanelQueue {
   // All of them anew. One whose label is being read is left until the next time.
   again() {
     for (const panel of this.panels) {
-      if (!document.querySelector(`#${panel.id} .hovertext`)) this.due.add(panel);
+      if (!document.querySelector(`#${panel.id} .hovertext, body:has(#explained:not([hidden])) #${panel.id}:hover`)) this.due.add(panel);
     }
     this.go();
   }
@@ -138,6 +162,7 @@ class PanelQueue {
 function drawReport(data, totalsId) {
   const run = new Run(data);
   const shown = panels.filter((panel) => !(panel.hidden && panel.hidden(run)));
+  let linked = !location.hash;
   const write = () => {
     writeRun(run);
     fill(totalsId, keyFigures(run).map((figure) => tile(...figure)));
@@ -145,14 +170,16 @@ function drawReport(data, totalsId) {
     writePools(run);
     writeDecisions(run);
     arrangePanels(run, shown);
+    linked ||= unfoldLinked(location.hash);
   };
-  document.getElementById('panels').replaceChildren(...shown.map(panelCard));
+  document.getElementById('first-charts').prepend(...shown.map(panelCard));
+  fillFolds();
   const queue = new PanelQueue(run, shown);
   const drawAll = () => {
     queue.drawnAt.clear();
     queue.again();
   };
-  window.addEventListener('resize', drawAll);
+  window.addEventListener('beforeprint', () => shown.forEach((panel) => drawPanel(run, panel)));
 
   connectReset(run.time);
   return {

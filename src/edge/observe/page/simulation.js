@@ -18,7 +18,8 @@ class Simulated {
   constructor(data) {
     this.data = data;
     this.time = new TimeAxis({from: 0, to: data.length_s, unix_offset: null});
-    this.panels = SIMULATED.filter((panel) => (!panel.roles || panel.roles.includes(data.mode)) && (panel.id !== 'pools' || data.pools));
+    this.panels = SIMULATED.filter((panel) => (!panel.roles || panel.roles.includes(data.mode)) && (panel.id !== 'pools' || data.pools))
+      .map((panel) => ROLES.includes(panel.id) && data.mode !== 'disagg' ? {...panel, title: 'Replicas'} : panel);
   }
 
   x(values) { return values.map((_, index) => this.time.x(1000 * this.data.stretch_s * index)); }

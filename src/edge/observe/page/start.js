@@ -5,15 +5,18 @@ function startPage() {
   look.apply();
   const past = data.history && new Run(pastRunData(data.history));
   let page = {redraw() {}};
+  fitFirstScreen();
   if (data.overview) {
     page = startOverview(data);
   } else if (data.live) {
+    startModelPage();
     page = startLive();
   } else if (data.predictors || data.courses) {  // pages of other commands
     page = {redraw: (data.predictors ? drawForecast : drawSimulation)(data)};
   } else if (data.totals.ticks || data.totals.reports) {
+    startModelPage();
     const report = drawReport(data, 'figures');
-    page = {redraw() { report.redraw(); writeOverview(report.run); if (data.usage) writeUsage(data.usage); }};
+    page = {redraw() { writeOverview(report.run); if (data.usage) writeUsage(data.usage); report.redraw(); }};
   } else if (past) {
     document.getElementById('run').textContent = 'The journal has nothing of this period, so the report shows only the stored history.';
     page = {redraw: () => writeUsage(data.usage)};
@@ -22,6 +25,7 @@ function startPage() {
     document.getElementById('look').hidden = true;
     return;
   }
+  if (past) keepPastFitted(() => drawPast(past));
   const redraw = () => {
     if (past) drawPast(past);
     page.redraw();

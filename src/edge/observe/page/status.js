@@ -1,11 +1,13 @@
 // The first screen of the dashboard: warnings, status tiles and what blocks scaling. `state` is an event of /v1/events. `run` is the
-// data of /v1/run, or null before the first tick.
+// data of /v1/run, and `row` is the model's row of /v1/status. Both are null before the first tick.
 
 const NOT_READY = {
   bus: 'Not connected to the engines. Check the bus settings or scrape.targets, and that the engines are running.',
   engines: 'Engine metrics are missing: at least one role has no engine that reports.',
   store: 'The decision store is unavailable.',
 };
+
+const hasRoles = (state) => state.mode === 'disagg';
 
 const warningsOf = (state) => [...state.missing.flatMap((name) => NOT_READY[name] ?? []), ...state.warnings];
 
@@ -33,7 +35,7 @@ function statusNotes(state, now) {
   else if (state.advisory) notes.push(['Dry run (advisory mode): decisions are shown but not applied.', 'none']);
   const {decision} = state;
   if (decision?.state === 'published') {
-    const counts = ROLES.filter((role) => decision[role] !== null).map((role) => state.mode === 'agg' ? counted(decision[role], 'replica') : `${role} ${decision[role]}`);
+    const counts = ROLES.filter((role) => decision[role] !== null).map((role) => hasRoles(state) ? `${role} ${decision[role]}` : counted(decision[role], 'replica'));
     const age = Math.max(0, Math.round(now - Date.parse(decision.published_at) / 1000));
     const published = Number.isNaN(age) ? '' : ` Published ${duration(age)} ago.`;
     notes.push([`Decision #${decision.decision_id} is awaiting acknowledgement: ${counts.join(', ')}.${published}`, 'none']);
@@ -47,8 +49,17 @@ function replicaTile(state, role) {
   const desired = pending ?? state.roles[role].desired;
   const unverified = ready > 0 && state.missing.some((name) => name === 'bus' || name === 'engines');
   const level = ready === desired && !unverified ? (ready ? 'good' : 'none') : (ready ? 'warn' : 'bad');
-  return tile(state.mode === 'agg' ? 'Replicas' : `${capitalized(role)} replicas`, `${ready} / ${desired}`,
+  return tile(hasRoles(state) ? `${capitalized(role)} replicas` : 'Replicas', `${ready} / ${desired}`,
               unverified ? 'assumed ready / desired: metrics are missing' : 'ready / desired', level);
+}
+
+// The classic policy measures no load in replicas.
+function loadTile(state, row) {
+  const loads = Object.values(row?.roles ?? {}).map(({load}) => load);
+  const rate = typeof row?.requests_per_second === 'number' ? `${amount(row.requests_per_second)} requests/s` : null;
+  if (loads.every((load) => load === null)) return tile('Load', rate ?? 'No data', 'not measured in replicas');
+  return tile('Load', loads.map((load) => orDash(load, (value) => grouped.format(Number(value.toFixed(1))))).join(' + '),
+              ['in replicas', rate].filter(Boolean).join('; '));
 }
 
 // A measured value takes the place of the estimate, which moves to the caption.
@@ -100,12 +111,13 @@ function gpuTile({roles, gpu_budget: budget}) {
   return tile('GPUs', `${used} / ${budget}`, `in use / ${budgetName()}${remark}`, level);
 }
 
-function statusTiles(state) {
+function statusTiles(state, row) {
   return [
     ...Object.keys(state.roles).map((role) => replicaTile(state, role)),
+    loadTile(state, row),
+    ...attainmentTiles(state),
     ...(state.mode === 'decode' ? [] : [latencyTile(state, 'ttft')]),
     ...(state.mode === 'prefill' ? [] : [latencyTile(state, 'itl')]),
-    ...attainmentTiles(state),
     ...unservedTiles(state),
     gpuTile(state),
   ];
@@ -128,7 +140,7 @@ function conditionsOf(role, state, run) {
 
 function endOf(condition, state, now) {
   const {ends, expires} = describe(condition);
-  if (!ends) return 'No hold.';
+  if (!ends) return condition.conclusion || 'No hold.';
   const clock = (seconds) => `${timeZone.text(1000 * seconds).slice(11)} ${timeZone.name()}`;
   const start = `${condition.since ? `Since ${clock(condition.since)}. ` : ''}Ends when ${ends}`;
   const {reason, earliest} = condition;
@@ -140,9 +152,9 @@ function endOf(condition, state, now) {
   return expires ? `${start}, at the latest in ${left} (${clock(condition.deadline)}).` : `${start}. Next check in ${left}.`;
 }
 
-const rolePrefix = (state, role) => state.mode === 'agg' ? '' : `${capitalized(role)}: `;
+const rolePrefix = (state, role) => hasRoles(state) ? `${capitalized(role)}: ` : '';
 
-function scalingStatus(state, run, now) {
+function scalingStatus(state, run, row, now) {
   // Roles in the same condition share one entry.
   const entries = new Map();
   for (const role of Object.keys(state.roles)) {
@@ -154,7 +166,7 @@ function scalingStatus(state, run, now) {
   }
   const notes = [...entries.values()].map(({condition, end, roles}) => {
     const {ends, fault} = describe(condition);
-    const subject = state.mode === 'agg' ? '' : `${capitalized(roles.join(' and '))}: `;
+    const subject = hasRoles(state) ? `${capitalized(roles.join(' and '))}: ` : '';
     return element('div', [element('strong', [subject, ...reasonLabel(condition)]), element('p', end)],
                    {class: 'note', 'data-level': fault ? 'bad' : ends ? 'none' : 'good'});
   });
@@ -162,17 +174,21 @@ function scalingStatus(state, run, now) {
     if (trial) notes.push(element('p', rolePrefix(state, role) + trial, {class: 'note', 'data-level': 'none'}));
     notes.push(...findings.map((text) => element('p', rolePrefix(state, role) + text, {class: 'note', 'data-level': 'bad'})));
   }
-  return [element('h2', 'Scaling status'), ...(notes.length ? notes : [element('p', 'No hold.')])];
+  notes.push(...(row?.notes ?? []).map((text) => element('p', text, {class: 'note', 'data-level': 'none'})));
+  // Faults come first, so that a long list does not push them off the screen.
+  const rank = (note) => note.dataset.level === 'bad' ? 0 : 1;
+  return [element('h2', 'Scaling status'), ...(notes.length ? notes.sort((a, b) => rank(a) - rank(b)) : [element('p', 'No hold.')])];
 }
 
-function writeStatus(state, run, now) {
+function writeStatus(state, run, row, now) {
   fill('alerts', statusNotes(state, now));
-  fill('figures', statusTiles(state));
+  fill('figures', statusTiles(state, row));
   writeTargets(state);
-  fill('blocking', scalingStatus(state, run, now));
+  fill('blocking', scalingStatus(state, run, row, now));
   const explained = Object.entries(state.roles).filter(([, {conclusion}]) => conclusion);
   fill('explanation', explained.map(([role, {conclusion, lines}]) =>
     element('p', [element('strong', rolePrefix(state, role) + conclusion), ...lines.map((line) => element('div', line))])));
   document.getElementById('details').hidden = !explained.length;
-  document.getElementById('overview').hidden = Boolean(state.measure_only);
+  document.getElementById('overview').hidden = false;
+  document.getElementById('overview').classList.toggle('measuring', Boolean(state.measure_only));
 }

@@ -23,6 +23,10 @@ function writeTargets({targets, measure_only: measuring, mode}) {
   const card = document.getElementById('targets');
   card.hidden = !targets;
   if (!targets) return;
+  // While the model is only measured, the card takes the place of the reasons.
+  const overview = document.getElementById('overview');
+  if (measuring && card.parentNode !== overview) overview.append(card);
+  if (!measuring && card.parentNode === overview) document.getElementById('fold-latency').after(card);
   if (!card.dataset.opened && (measuring || targets.ttft?.unreachable || targets.itl?.unreachable)) {
     card.open = true;
     card.dataset.opened = 'yes';

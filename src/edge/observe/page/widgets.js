@@ -20,7 +20,8 @@ function fill(id, children) {
 
 // `level` sets the color: good, warn, bad or none.
 function tile(name, value, about, level = 'none') {
-  return element('dl', [element('dt', name), element('dd', value), element('dd', about)], {class: 'figure', 'data-level': level});
+  const kind = about.length > 40 ? 'figure wordy' : 'figure';
+  return element('dl', [element('dt', name), element('dd', value), element('dd', about)], {class: kind, 'data-level': level});
 }
 
 // A column is a name, or {name, kind, help}. The kind "number" aligns right, and "prose" wraps.
@@ -47,13 +48,45 @@ function chartCard({id, title, about}) {
   return element('section', [element('h2', title), element('p', about), chart], {class: 'card wide', id});
 }
 
-// Draws the chart of a chartCard().
+// One of several charts in a .stack. `share` is its part of their height.
+function stackedCard({id, share}, title = '', about = '') {
+  const heading = element('div', [element('h2', title), ' ', element('p', about)], {class: 'heading'});
+  return element('section', [heading, element('div', [], {class: 'chart', role: 'img', 'aria-label': title})], {id, style: `--share: ${share}`});
+}
+
+// Fits a layout into a stackedCard(). Only the lowest chart labels the time axis.
+function stackLayout(layout, card) {
+  const isLowest = card === [...card.parentNode.querySelectorAll('section:not([hidden])')].at(-1);
+  const chart = card.querySelector('.chart');
+  Object.assign(layout, {width: chart.clientWidth, height: chart.clientHeight});
+  Object.assign(layout.margin, {t: 40, b: isLowest ? 34 : 8});
+  layout.xaxis.showticklabels = isLowest;
+  layout.yaxis.nticks = Math.max(4, Math.round(layout.height / 32));
+  layout.legend.font.size = 11;
+  layout.minreducedheight = 30;  // a legend of several rows takes its room from the plot, not from the heading
+  return layout;
+}
+
+// Shows the text of a marker that has no label of its own. The plot library drops a label that is higher than its chart.
+function explainOnHover(chart) {
+  const box = document.getElementById('explained');
+  chart.on('plotly_hover', ({points: [point], event}) => {
+    box.hidden = point.data.hoverinfo !== 'none';
+    if (box.hidden) return;
+    box.textContent = point.text;
+    const beside = (at, size, room) => `${Math.max(8, Math.min(at + 14, room - size - 8))}px`;
+    Object.assign(box.style, {left: beside(event.clientX, box.offsetWidth, innerWidth), top: beside(event.clientY, box.offsetHeight, innerHeight)});
+  });
+  chart.on('plotly_unhover', () => { box.hidden = true; });
+}
+
+// Draws the chart of a chartCard() or a stackedCard().
 function drawChart(id, time, traces, layout, unit) {
   const chart = document.querySelector(`#${id} .chart`);
   layout.hovermode = 'x unified';
   layout.yaxis.title = {...layout.yaxis.title, text: unit};
   Object.assign(layout.xaxis, time.layout());
-  Plotly.react(chart, traces, layout, config);
+  Plotly.react(chart, traces, layout, {...config, responsive: !layout.width});
   if (!chart.dataset.drawn) time.add(chart);
   chart.dataset.drawn = 'yes';
 }
