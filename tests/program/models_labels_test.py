@@ -78,6 +78,18 @@ class Removal(ModelsCase):
         self.assertEqual([scaling for scaling in self.cluster.scalings if scaling.after < scaling.before], [])
 
 
+class Bounds(ModelsCase):
+    def test_min_replicas_and_max_replicas_bound_a_model_without_a_pool(self) -> None:
+        chat = self.cluster.add_model("a", "chat", min_replicas=2, max_replicas=4)
+        planner = self.serve_scaling(chat)
+        planner.wait_setting("a_chat", "min_endpoint", 2)
+        planner.wait_setting("a_chat", "max_endpoint", 4)
+        planner.wait_answer(chat, "Accepted", "max_replicas 4, min_replicas 2")
+        chat.annotate(max_endpoint=6)
+        planner.wait_answer(chat, "Refused", "dynaplan/max_replicas: is 4, but dynaplan/max_endpoint is 6.*previous settings stay")
+        planner.wait_setting("a_chat", "max_endpoint", 4)
+
+
 class Mistakes(ModelsCase):
     def test_an_owner_and_annotations_on_the_pod_template_are_named(self) -> None:
         owned, misplaced, plain = (self.cluster.add_model("a", name) for name in ("owned", "misplaced", "plain"))

@@ -6,9 +6,10 @@
 #include <tuple>
 #include <utility>
 
+#include <boost/algorithm/string/replace.hpp>
+
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
-#include "core/fields/pool_fields.hpp"
 #include "core/text.hpp"
 #include "ledger/baseline.hpp"
 #include "wire/kube/endpoint_slice.hpp"
@@ -20,10 +21,25 @@ namespace {
 using wire::ManagedWorkload;
 
 // Only what concerns the model alone: no address, file, credential, weight or budget.
-constexpr std::array model_annotations{"ttft",           "itl",     "slo_attainment", "min_endpoint",
-                                       "max_endpoint",   "price",   "advisory",       "schedules",
-                                       "startup_time_s", "baseline"};
-constexpr std::array pool_annotations{"min_replicas", "max_replicas"};
+constexpr std::array model_annotations{"ttft",     "itl",       "slo_attainment", "price",
+                                       "advisory", "schedules", "startup_time_s", "baseline"};
+
+// With a pool, `name` bounds that pool and `setting` the whole role. Without one, they are the same.
+struct ReplicaBound {
+    const char* name;
+    const char* setting;
+    const char* help;
+};
+constexpr std::array replica_bounds{
+    ReplicaBound{"min_replicas", "min_endpoint",
+                 "Minimum replicas of the workload. Without a pool, 0 allows scaling to zero."},
+    ReplicaBound{"max_replicas", "max_endpoint", "Maximum replicas of the workload. 0 empties a pool."}};
+
+// The name in the configuration, without a pool.
+std::string setting_name(const std::string& field) {
+    const auto* bound = std::ranges::find(replica_bounds, field, &ReplicaBound::name);
+    return bound == replica_bounds.end() ? field : bound->setting;
+}
 
 const std::vector<FieldInfo>& place_annotations() {
     static const std::vector<FieldInfo> rows{
@@ -61,9 +77,7 @@ const FieldInfo* annotation_field(std::string_view field) {
     if (const auto own = std::ranges::find(place_annotations(), field, &FieldInfo::name);
         own != place_annotations().end())
         return &*own;
-    if (std::ranges::count(pool_annotations, field) > 0)
-        return &*std::ranges::find(pool_fields(), field, &PoolField::name);
-    return find_row(field).info();
+    return find_row(setting_name(std::string{field})).info();
 }
 
 // It stands in URLs, directory names, labels and the name of a Lease. The underscore is left for namespaces.
@@ -125,6 +139,22 @@ std::string text_problem(const std::string& field, const std::string& text) {
     return "must be a number from 1 to 65535, or a rising range of at most 64 ports, such as 8200-8207";
 }
 
+// A schedule can name its bounds as the annotations do.
+Result<Node> parse_schedules(const std::string& text) {
+    auto list = parse_yaml(text);
+    if (!list) return list;
+    for (Node& schedule : list->items) {
+        for (const ReplicaBound& bound : replica_bounds) {
+            const auto key = std::ranges::find(schedule.keys, bound.name);
+            if (key == schedule.keys.end()) continue;
+            if (std::ranges::count(schedule.keys, bound.setting) > 0)
+                return failure("a schedule has both " + *key + " and " + bound.setting + "; remove one");
+            *key = bound.setting;
+        }
+    }
+    return list;
+}
+
 Result<Node> parse_annotation(const std::string& name, const std::string& text) {
     static const std::vector<std::string> known = [] {
         std::vector<std::string> names;
@@ -136,6 +166,12 @@ Result<Node> parse_annotation(const std::string& name, const std::string& text) 
     if (!name.starts_with(wire::annotation_prefix) || std::ranges::count(known, field) == 0) {
         if (field == "managed") return failure("is a label, not an annotation; remove it");
         if (field.ends_with("_engine_num_gpu")) return failure("is no annotation; use dynaplan/gpus");
+        for (const ReplicaBound& bound : replica_bounds) {
+            if (field.ends_with(std::string{'_'} + bound.setting) ||
+                field.ends_with(std::string{'_'} + bound.name))
+                return failure("is no annotation; set " + annotation_name(bound.name) +
+                               " on the role's workload");
+        }
         const std::string near = nearest_name(field, known);
         if (!near.empty()) return failure("unknown annotation; did you mean " + annotation_name(near) + '?');
         return failure(find_row(field).found() || field == "weight"
@@ -145,7 +181,7 @@ Result<Node> parse_annotation(const std::string& name, const std::string& text) 
     if (text.size() > wire::annotation_bytes_max)
         return failure("is longer than " + std::to_string(wire::annotation_bytes_max) + " bytes");
     const FieldInfo* info = annotation_field(field);
-    if (info == nullptr) return parse_yaml(text);
+    if (info == nullptr) return parse_schedules(text);
     if (info->type == FieldType::text) {
         if (const std::string problem = text_problem(field, text); !problem.empty()) return failure(problem);
     }
@@ -154,6 +190,20 @@ Result<Node> parse_annotation(const std::string& name, const std::string& text) 
     if (const std::string problem = unit_problem(*info, text, *value); !problem.empty())
         return failure(problem);
     return scalar_node(*value);
+}
+
+Result<void> check_both_names(const Settings& settings) {
+    if (settings.contains("pool")) return {};
+    for (const ReplicaBound& bound : replica_bounds) {
+        const auto one = settings.find(bound.name);
+        const auto other = settings.find(bound.setting);
+        if (one == settings.end() || other == settings.end() || same_node(one->second, other->second))
+            continue;
+        return failure(annotation_name(bound.name) + ": is " + text_of(one->second.scalar) + ", but " +
+                       annotation_name(bound.setting) + " is " + text_of(other->second.scalar) +
+                       ", and both set the same limit; remove " + annotation_name(bound.setting));
+    }
+    return {};
 }
 
 Result<Settings> settings_of(const ManagedWorkload& workload) {
@@ -169,7 +219,7 @@ Result<Settings> settings_of(const ManagedWorkload& workload) {
     }
     if (settings.contains("pods_per_replica") && workload.kind != "LeaderWorkerSet")
         return failure("dynaplan/pods_per_replica: applies only to a LeaderWorkerSet; remove it");
-    return settings;
+    return check_both_names(settings).map([&settings] { return std::move(settings); });
 }
 
 std::string take_text(Settings& settings, const std::string& name, const std::string& otherwise) {
@@ -220,6 +270,7 @@ public:
             return failure(
                 "several workloads serve this model; give each its own dynaplan/role, dynaplan/pool "
                 "or dynaplan/model");
+        if (const auto allowed = allow_zero(); !allowed) return tl::unexpected{allowed.error()};
         settings_["mode"] = scalar_node(aggregated ? "agg" : "disagg");
         settings_["pools"] = list_node(pools_);
         settings_["scrape.targets"] = list_node(targets_);
@@ -230,16 +281,34 @@ public:
         return settings_;
     }
 
+    [[nodiscard]] const std::map<std::string, std::string>& written_names() const { return written_names_; }
+
 private:
+    // Only the minimum of all roles can be 0, so the other role needs its own.
+    Result<void> allow_zero() {
+        const bool has_both =
+            settings_.contains("prefill_min_endpoint") && settings_.contains("decode_min_endpoint");
+        for (const char* setting : {"prefill_min_endpoint", "decode_min_endpoint"}) {
+            const auto own = settings_.find(setting);
+            if (own == settings_.end() || own->second.scalar != FieldValue{std::int64_t{0}}) continue;
+            if (!has_both)
+                return failure(
+                    annotation_name(written_names_[setting]) +
+                    ": can be 0 only if both roles state a minimum; set one on the other role too");
+            settings_["min_endpoint"] = own->second;
+            written_names_["min_endpoint"] = written_names_[setting];
+            settings_.erase(own);
+        }
+        return {};
+    }
+
     Result<void> merge(const std::string& role, const Settings& own) {
         for (const auto& [name, value] : own) {
-            if (std::ranges::count(pool_annotations, name) > 0)
-                return failure(annotation_name(name) + ": needs dynaplan/pool; without pools, use " +
-                               annotation_name(name.substr(0, name.find('_')) + "_endpoint"));
-            const std::string of_role = (role + '_').append(name);
-            const Node& first =
-                settings_.emplace(find_row(of_role).found() ? of_role : name, value).first->second;
-            if (!same_node(first, value))
+            const std::string general = setting_name(name);
+            const std::string of_role = (role + '_').append(general);
+            const std::string& setting = find_row(of_role).found() ? of_role : general;
+            written_names_[setting] = name;
+            if (!same_node(settings_.emplace(setting, value).first->second, value))
                 return failure(annotation_name(name) +
                                ": differs from another workload of the model; set it on only one");
         }
@@ -247,6 +316,7 @@ private:
     }
 
     Settings settings_{{"environment", scalar_node("kubernetes")}};
+    std::map<std::string, std::string> written_names_;  // by setting
     std::set<std::string> roles_;
     std::vector<Node> targets_;  // of the workloads that are no pools
     std::vector<Node> pools_;
@@ -326,7 +396,39 @@ Result<ModelEntry> entry_of_model(const LabelledModel& model, const std::set<std
         (*settings)["kubernetes.pod_deletion_cost"] = scalar_node(false);
     std::string restriction = restrict_model(model, targets, *settings);
     return ModelEntry{{.name = model.name, .own = {"annotations", map_node(*settings)}},
-                      std::move(restriction)};
+                      std::move(restriction),
+                      builder.written_names()};
+}
+
+std::string as_annotated(std::string message, const LabelledModel& model, const ModelEntry& entry) {
+    if (!message.starts_with(entry.entry.own.place)) return message;
+    for (const auto& [setting, name] : entry.written_names)
+        boost::algorithm::replace_first(message, ": " + setting + ": ", ": " + name + ": ");
+    if (message.find(": schedules") == std::string::npos) return message;
+    for (const ReplicaBound& bound : replica_bounds) {
+        const auto uses_setting = [&bound](const ManagedWorkload& workload) {
+            const auto schedules = workload.annotations.find(annotation_name("schedules"));
+            return schedules != workload.annotations.end() &&
+                   schedules->second.find(bound.setting) != std::string::npos;
+        };
+        if (std::ranges::none_of(model.workloads, uses_setting))
+            boost::algorithm::replace_all(message, bound.setting, bound.name);
+    }
+    return message;
+}
+
+void drop_renamed_bounds(ManagedWorkload& workload) {
+    const auto has = [&workload](const std::string& name) {
+        const auto found = workload.annotations.find(name);
+        return found != workload.annotations.end() && !found->second.empty();
+    };
+    if (has(annotation_name("pool"))) return;
+    for (const ReplicaBound& bound : replica_bounds) {
+        std::string kept = annotation_name(bound.name);
+        std::string own = annotation_name(bound.setting);
+        if (!workload.dropped.contains(kept)) std::swap(kept, own);
+        if (has(own) && workload.dropped.erase(kept) > 0) workload.annotations.erase(kept);
+    }
 }
 
 DeploymentEntry defaults_entry() {
@@ -343,8 +445,13 @@ std::vector<AnnotationRow> annotation_rows() {
             {annotation_name(field), std::string{info != nullptr ? info->help : find_row(field).list->help}});
     };
     for (const char* field : model_annotations) add(field);
+    for (const ReplicaBound& bound : replica_bounds)
+        rows.push_back({annotation_name(bound.name), bound.help});
     for (const FieldInfo& field : place_annotations()) add(field.name);
-    for (const char* field : pool_annotations) add(field);
+    for (const ReplicaBound& bound : replica_bounds) {
+        rows.push_back({annotation_name(bound.setting), "Like `" + annotation_name(bound.name) +
+                                                            "`, but for all pools of the role together."});
+    }
     return rows;
 }
 

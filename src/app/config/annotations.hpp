@@ -1,6 +1,7 @@
 // Turns labelled workloads into entries of `deployments`. Nothing here reads a file, a clock or the cluster.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,9 +26,16 @@ struct LabelledModel {
 struct ModelEntry {
     DeploymentEntry entry;
     std::string restriction;  // why it is only measured or must stay advisory; empty if it may scale
+    std::map<std::string, std::string> written_names;  // by setting, without the prefix
 };
 // `targets` has "ttft" and "itl" if the platform has set them. Fails with the first wrong annotation.
 [[nodiscard]] Result<ModelEntry> entry_of_model(const LabelledModel&, const std::set<std::string>& targets);
+
+// A problem or warning of the entry's configuration, with the names that the annotations use.
+[[nodiscard]] std::string as_annotated(std::string message, const LabelledModel&, const ModelEntry&);
+
+// A bound that a rollback has removed does not stay if the workload has it under its other name.
+void drop_renamed_bounds(wire::ManagedWorkload&);
 
 // Stands for any discovered model, so that the defaults are checked before there is one.
 [[nodiscard]] DeploymentEntry defaults_entry();

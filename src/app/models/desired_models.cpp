@@ -185,6 +185,7 @@ std::vector<DesiredModelReader::Labelled> DesiredModelReader::labelled_models(co
         }
         if (const auto accepted = accepted_.find(workload.key()); accepted != accepted_.end()) {
             wire::carry_over(accepted->second, workload);
+            drop_renamed_bounds(workload);
             wire::ManagedWorkload kept = workload;
             kept.label = "true";
             kept.annotations = accepted->second.annotations;
@@ -245,7 +246,8 @@ Result<VersionPtr> DesiredModelReader::version_of(const LabelledModel& model,
         ConfigRequest request = request_;
         request.other_deployments += std::ssize(entries_) - 1;
         LoadedConfig loaded = load_discovered(request, defaults.common, entry->entry);
-        if (!loaded.ok()) return failure(loaded.problems.front());
+        if (!loaded.ok()) return failure(as_annotated(loaded.problems.front(), model, *entry));
+        for (std::string& warning : loaded.warnings) warning = as_annotated(warning, model, *entry);
         return make_version(std::move(loaded), model, std::move(entry->restriction));
     };
     const auto [first, last] = made_.equal_range(model.name);

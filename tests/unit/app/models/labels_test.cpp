@@ -38,6 +38,84 @@ TEST_CASE("labels: the team is told of a setting that has no effect") {
     platform.check_told("chat", "Accepted", "1 replica stays");
 }
 
+TEST_CASE("labels: without a pool, min_replicas and max_replicas bound the model") {
+    FakePlatform platform{R"("min_endpoint": 3, "max_endpoint": 4,)"};
+    platform.label("chat",
+                   {{"min_replicas", "2"},
+                    {"max_replicas", "6"},
+                    {"schedules", "[{name: day, cron: 0 9 * * *, duration_s: 600, min_replicas: 5}]"}});
+    platform.label("idle", {{"min_replicas", "0"}});
+    platform.label("large", {{"min_replicas", "5"}});
+    platform.settle();
+    CHECK(platform.config("chat").planner.minimum(Role::decode) == Replicas{2});
+    CHECK(platform.config("chat").planner.maximum(Role::decode) == Replicas{6});
+    CHECK(platform.config("chat").schedules.at(0).minimum(Role::decode) == Replicas{5});
+    platform.check_told("chat", "Accepted", "max_replicas 6, min_replicas 2");
+    platform.check_told("idle", "Accepted", "annotations: min_replicas: scale to zero needs");
+    platform.check_told("large", "Refused", "max_endpoint: is 4");  // as the platform wrote it
+}
+
+TEST_CASE("labels: min_replicas and max_replicas bound the role of their workload") {
+    FakePlatform platform;
+    platform.label("p",
+                   {{"model", "big"}, {"role", "prefill"}, {"min_replicas", "2"}, {"max_replicas", "3"}});
+    platform.label("d", {{"model", "big"}, {"role", "decode"}, {"max_replicas", "5"}});
+    const auto check_bounds = [&](Role role, std::int64_t least, std::int64_t most) {
+        CHECK(platform.config("big").planner.minimum(role) == Replicas{least});
+        CHECK(platform.config("big").planner.maximum(role) == Replicas{most});
+    };
+    const auto annotate = [&](std::size_t workload, const char* name, const char* value) {
+        platform.workloads.at(workload).annotations[name] = value;
+        platform.settle();
+    };
+    platform.settle();
+    check_bounds(Role::prefill, 2, 3);
+    check_bounds(Role::decode, 1, 5);
+    annotate(0, "dynaplan/min_replicas", "4");
+    platform.check_told("big", "Refused", "annotations: max_replicas: is 3, below the minimum of 4 prefill");
+    annotate(0, "dynaplan/min_replicas", "0");
+    platform.check_told("big", "Refused",
+                        "dynaplan/min_replicas: can be 0 only if both roles state a minimum");
+    annotate(1, "dynaplan/min_replicas", "2");
+    check_bounds(Role::prefill, 0, 3);
+    check_bounds(Role::decode, 2, 5);
+    annotate(1, "dynaplan/max_endpoint", "6");
+    platform.check_told("big", "Refused",
+                        "deployment/d: dynaplan/max_replicas: is 5, but dynaplan/max_endpoint is 6");
+}
+
+TEST_CASE("labels: both names of a bound must agree, unless one bounds a pool") {
+    FakePlatform platform;
+    platform.label("least", {{"min_replicas", "2"}, {"min_endpoint", "3"}});
+    platform.label("most", {{"max_replicas", "4"}, {"max_endpoint", "6"}});
+    platform.label("same", {{"max_replicas", "4"}, {"max_endpoint", "4"}});
+    platform.label("pooled", {{"pool", "spot"}, {"max_replicas", "4"}, {"max_endpoint", "6"}});
+    platform.settle();
+    platform.check_told("least", "Refused", "dynaplan/min_replicas: is 2, but dynaplan/min_endpoint is 3");
+    platform.check_told("most", "Refused",
+                        "dynaplan/max_replicas: is 4, but dynaplan/max_endpoint is 6, and both set the same "
+                        "limit; remove dynaplan/max_endpoint");
+    CHECK(platform.config("same").planner.maximum(Role::decode) == Replicas{4});
+    CHECK(platform.config("pooled").planner.maximum(Role::decode) == Replicas{6});
+    CHECK(platform.config("pooled").planner.pools.at(0).max_replicas == 4);
+}
+
+TEST_CASE("labels: a rollback to the other names of the bounds replaces them, and keeps the rest") {
+    FakePlatform platform;
+    wire::ManagedWorkload& chat =
+        platform.label("chat", {{"min_replicas", "3"}, {"max_endpoint", "8"}, {"price", "2"}});
+    platform.settle();
+    platform.restart();
+    chat.annotations = {{"dynaplan/ttft", "0.8s"},
+                        {"dynaplan/itl", "50ms"},
+                        {"dynaplan/min_endpoint", "2"},
+                        {"dynaplan/max_replicas", "4"}};
+    chat.template_digest = "older";
+    platform.settle();
+    platform.check_told("chat", "Accepted",
+                        "max_replicas 4, min_endpoint 2, price 2. A rollback has removed dynaplan/price,");
+}
+
 TEST_CASE("labels: a model cannot take the name of another model's files") {
     FakePlatform platform;
     platform.label("chat");
@@ -105,7 +183,17 @@ TEST_CASE("labels: a wrong annotation keeps the last accepted ones, also after a
         {"dynaplan/journal.dir", "elsewhere", "only the planner's"},
         {"dynaplan/model", "../<b>", "must be a name"},
         {"dynaplan/max_endpoint", "0", "max_endpoint"},
-        {"dynaplan/max_replicas", "2", "use dynaplan/max_endpoint"},
+        {"dynaplan/max_replicas", "0", "annotations: max_replicas: is 0, below the minimum of 1 replica;"},
+        {"dynaplan/min_replicas", "-1", "dynaplan/min_replicas: must be"},
+        {"dynaplan/min_replicas", "9", "budget"},
+        {"dynaplan/maxReplicas", "2", "did you mean dynaplan/max_replicas?"},
+        {"dynaplan/decode_max_endpoint", "2", "set dynaplan/max_replicas on the role's workload"},
+        {"dynaplan/schedules", "[{min_replicas: 2, min_endpoint: 3}]", "both min_replicas and min_endpoint"},
+        {"dynaplan/schedules", "[{name: a, cron: 0 9 * * *, duration_s: 600}]", "needs min_replicas"},
+        {"dynaplan/schedules", "[{name: a, cron: 0 9 * * *, duration_s: 600, min_replicas: 9}]",
+         ".min_replicas: needs 9 GPUs"},
+        {"dynaplan/schedules", "[{name: a, cron: 0 9 * * *, duration_s: 600, min_endpoint: 9}]",
+         ".min_endpoint: needs 9 GPUs"},
         {"dynaplan/schedules", "[{", "dynaplan/schedules: "},
         {"dynaplan/role", "decode", "both a prefill and a decode"},
         {"dynaplan/min_endpoint", "9", "budget"}};
