@@ -125,17 +125,17 @@ class Labels(LabelCase):
         self.start(script=f"{INSTALL}\n{install}")
         self.shell(add + join)
         chat = f"{first.namespace}_chat"
-        wait_told(first, "chat", "Accepted", f"{chat} with ttft 500 ms, itl 50 ms, max_endpoint 6")
+        wait_told(first, "chat", "Accepted", f"{chat} with ttft 500 ms, itl 50 ms, max_replicas 6")
         for name, model in (("prefill", "big"), ("decode", "big"), ("spot", "code"), ("code", "code")):
             wait_told(second, name, "Accepted", f"{second.namespace}_{model} ")
-        self.shell("kubectl -n team-b annotate statefulset prefill dynaplan/min_endpoint=2\n"
+        self.shell("kubectl -n team-b annotate statefulset prefill dynaplan/min_replicas=2\n"
                    "kubectl -n team-b annotate deployment spot dynaplan/min_replicas=3")
         until(lambda: second.get("statefulsets", "prefill")["spec"]["replicas"] == 2
               and second.get("deployments", "spot")["spec"]["replicas"] == 3, "the role and the pool have their minimums")
-        self.shell("kubectl -n team-a annotate --overwrite deployment chat dynaplan/min_endpoint=17 dynaplan/max_endpoint=20")
+        self.shell("kubectl -n team-a annotate --overwrite deployment chat dynaplan/min_replicas=17 dynaplan/max_replicas=20")
         wait_told(first, "chat", "GpuBudget")
         self.assertLessEqual(first.get("deployments", "chat")["spec"]["replicas"], 16)
-        self.shell("kubectl -n team-a annotate deployment chat dynaplan/min_endpoint-")
+        self.shell("kubectl -n team-a annotate deployment chat dynaplan/min_replicas-")
 
         def cost() -> float:
             return self.server.call("GET", f"/deployments/{chat}/v1/usage")[1]["total"]["cost"]
