@@ -1598,6 +1598,7 @@ components:
           type: array
           description: Conditions that block scaling.
           items: {type: object}
+        mode: {type: string, enum: [disagg, prefill, decode, agg]}
         advisory: {type: boolean}
         measure_only: {type: boolean}
         scale_down_window_s: {type: number, nullable: true}

@@ -48,7 +48,7 @@ class OneQuestion(LiveCase):
         subprocess.run([self.dynaplan, "decisions", "show", "--url", planner.url], stdout=theirs, check=True)
         os.close(theirs)
         self.assertEqual(os.read(ours, 4096).decode().rstrip(),
-                         f"decision 0 published: decode {decision['decode']} (scale_up), {decision['published_at']}")
+                         f"decision 0 published: replicas {decision['decode']} (scale_up), {decision['published_at']}")
 
     def test_an_old_decision_is_accepted_again_and_stays_as_it_was(self) -> None:
         planner = self.planner()

@@ -98,7 +98,7 @@ class Drain(LiveCase):
                                "printf '<%s>' $DYNAPLAN_REMOVE_PREFILL_WORKERS $DYNAPLAN_REMOVE_DECODE_WORKERS")
         self.assertEqual(watch.wait(), 0, watch.err.text)
         self.assertEqual(watch.out.text, "<%2Da%20b%2A>")
-        self.assertIn("; remove decode %2Da%20b%2A", watch.err.text)
+        self.assertIn("; remove worker %2Da%20b%2A", watch.err.text)
         self.assertEqual(planner.stop(), 0)
         replay = self.start(Program(self.dynaplan, "replay", *sorted((self.folder / "journal").iterdir())))
         self.assertEqual(replay.wait(), 0, replay.err.text)

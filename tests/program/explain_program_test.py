@@ -69,7 +69,7 @@ class Explain(Case):
         planner = self.serve([self.engine(), self.engine(seed=1), hung])
         lines = self.explain(planner, rf"(?s)Outcomes: .*warning: .*:{hung.port} .*timed out").splitlines()
         self.assertRegex(lines[0],
-                         r"^decode: Scale-down is blocked, because some engines report no metrics[a-z ]*\. This ends ")
+                         r"^Scale-down is blocked, because some engines report no metrics[a-z ]*\. This ends ")
         for answer in (planner.call("GET", "/v1/explain")[1], planner.call("GET", "/v1/status")[1]["deployments"][0]):
             self.assertIn("engines_missing", answer["roles"]["decode"]["reasons"])
         stages = [match[1] for line in lines if (match := re.match(r"  (\w+): ", line))]
@@ -77,18 +77,18 @@ class Explain(Case):
 
     def test_the_window_is_known_before_a_startup_was_measured(self) -> None:
         planner = self.serve(startup_time_s=200)
-        self.assertIn("The scale-down window is 400 s.", self.explain(planner, r"^decode: Keeping 3 replicas.*stabilization window"))
+        self.assertIn("The scale-down window is 400 s.", self.explain(planner, r"^Keeping 3 replicas.*stabilization window"))
         self.assertEqual(planner.metric("dynaplan_shrink_after_seconds"), 400)
 
     def test_the_earliest_scale_down_is_when_the_decision_comes(self) -> None:
         planner = self.serve(scale_down_window_s=8)
-        self.explain(planner, r"^decode: .* earliest scale-down is in about [1-4] s")
+        self.explain(planner, r"^.* earliest scale-down is in about [1-4] s")
         earliest = planner.call("GET", "/v1/explain")[1]["roles"]["decode"]["scale_down_at"]
         published = datetime.datetime.fromisoformat(planner.decision(0)["published_at"])
         self.assertAlmostEqual(published.timestamp(), earliest, delta=3)
 
     def test_the_minimum_is_named_instead_of_the_window(self) -> None:
-        text = self.explain(self.serve(min_endpoint=3), r"^decode: Keeping 3 replicas, because the minimum replica count applies")
+        text = self.explain(self.serve(min_endpoint=3), r"^Keeping 3 replicas, because the minimum replica count applies")
         self.assertNotIn("earliest", text)
 
     def test_an_unreachable_target_is_explained_and_logged_once(self) -> None:
@@ -109,14 +109,14 @@ class Log(Case):
         planner = self.serve(advisory=True, scale_down_window_s=1, min_endpoint=2)
         self.assertRegex(planner.err.text, r"starting dynaplan \S+ \(mode agg, preset dynaplan\)")
         planner.err.until("advisory mode is on")
-        planner.err.until(r"advisory: would scale decode 3 -> 2 \(scale_down\)")
-        self.assertIn("Advisory mode is on", self.explain(planner, "^decode: Would scale from 3 to 2 replicas"))
+        planner.err.until(r"advisory: would scale replicas 3 -> 2 \(scale_down\)")
+        self.assertIn("Advisory mode is on", self.explain(planner, "^Would scale from 3 to 2 replicas"))
         ticks = planner.metric("dynaplan_load_ticks_total")
         until(lambda: planner.metric("dynaplan_load_ticks_total") >= ticks + 2, "two more ticks")
         gauges = ('dynaplan_recommended_replicas{role="decode"}', "dynamo_planner_predicted_num_decode_replicas")
         self.assertEqual([planner.metric(name) for name in gauges], [2, 2])
         self.run_program("control", "--url", planner.url, "min_endpoint=3")
-        planner.err.until("advisory: would keep decode at 3")
+        planner.err.until("advisory: would keep replicas at 3")
         self.assertEqual([planner.metric(name) for name in gauges], [3, 2])
         self.assertEqual(planner.err.text.count("would scale"), 1)
 

@@ -34,7 +34,7 @@ class Pauses(OperateCase):
         self.assertEqual([second.metric(f'dynaplan_paused{{deployment="{name}"}}') for name in ("chat", "code")], [0, 1])
         self.assertEqual(second.call("GET", "/deployments/code/v1/schedules")[1]["schedules"], [])
         second.stop()
-        models.serve().err.until(r"chat: before this start: decision \d+: decode")
+        models.serve().err.until(r"chat: before this start: decision \d+: replicas")
 
     def test_a_pin_lasts_through_a_failover_and_a_reload_and_replays(self) -> None:
         models = self.models({"": CALM}, {"max_endpoint": 5})
@@ -182,7 +182,7 @@ class Status(OperateCase):
         self.assertEqual(watch.stop(signal.SIGINT), 130)
         explain = ("control", "--explain", "--deployment", "chat")
         self.assertRegex(models.run(*explain).stdout,
-                         r"\Adecode: .*\n  Demand: the load is [\d.]+ replicas \([\d.]+ requests/s\)"
+                         r"\A[A-Z].*\n  Demand: the load is [\d.]+ replicas \([\d.]+ requests/s\)"
                          r".* limited by [^.]* to [\d.]+ requests/s.*\n"
                          r"  Outcomes: 2 of 2 ready; .*SLO attainment .*target is 99%.*\n\Z")
         self.assertIn("Stabilize:", models.run(*explain, "--stages").stdout)

@@ -62,7 +62,7 @@ class PoolDecisions(LiveCase):
         [removed] = decision["remove_workers"]["decode"]
         self.assertIn(removed, [engine.worker_id for engine in self.fleet[1:]])
         ApiDocument(ROOT / "proto/decisions-api.yaml").validate({"$ref": "#/components/schemas/State"}, planner.call("GET", "/v1/state")[1])
-        until(lambda: any(f"; pools {SPOT} 2, reserved 1; remove decode {removed}" in line for line in planner.log), "the log line")
+        until(lambda: any(f"; pools {SPOT} 2, reserved 1; remove worker {removed}" in line for line in planner.log), "the log line")
         self.assertEqual(planner.end(), 0)
 
         replay = self.start(Program(self.dynaplan, "replay", f"{self.folder}/journal"))

@@ -321,8 +321,8 @@ class SimulateProgram(unittest.TestCase):
     def test_flags_without_effect_get_a_warning(self) -> None:
         said = self.simulate(*QUICK, "--set", "mode=agg", "--prefill", "3", "--deployment", "nope", "--fault", "crash,decode,99,10",
                              "--fault", "slow,decode,0,9999").stderr
-        for warning in ("--prefill has no effect in mode agg", "--deployment: has no effect", "decode replica 99 from 10 s",
-                        "decode replica 0 from 9999 s"):
+        for warning in ("--prefill has no effect in mode agg", "--deployment: has no effect", "for replica 99 from 10 s",
+                        "for replica 0 from 9999 s"):
             self.assertIn(warning, said)
         self.assertIn("this looks like seconds", self.simulate(*QUICK, "--set", "ttft=0.5").stderr)
         # Replica 1 is the successor of the one that crashes.

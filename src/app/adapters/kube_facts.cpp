@@ -9,6 +9,7 @@
 #include "app/adapters/source_parts.hpp"
 #include "app/config/config_workloads.hpp"
 #include "core/fields/pool_fields.hpp"
+#include "core/role_name.hpp"
 #include "wire/kube/command_words.hpp"
 #include "wire/kube/graph_names.hpp"
 #include "wire/kube/worker_info.hpp"
@@ -229,7 +230,7 @@ std::optional<std::string> power_problem(const PlannerConfig& c, const Deploymen
             least = std::min(least.value_or(*watts), *watts);
         }
         if (has_role(c.mode, role) && least && (rest > 0 || c.pools.empty()))
-            add(rest, to_string(role), *least);
+            add(rest, RoleName{c.mode, role}.or_else(rest == 1 ? "replica" : "replicas"), *least);
     }
     if (total <= static_cast<double>(*c.total_gpu_power_limit)) return std::nullopt;
     return "total_gpu_power_limit: minimum replicas exceed the limit: " + sum + " is more than " +

@@ -16,6 +16,7 @@
 #include "app/usage/usage_rates.hpp"
 #include "app/version.hpp"
 #include "app/watch/live_log.hpp"
+#include "core/role_name.hpp"
 #include "observe/report_page.hpp"
 
 namespace dynaplan::app {
@@ -24,13 +25,15 @@ namespace {
 
 // What another process has written into the store of a planner that leads, for the log; empty where `seen` is
 // what was known.
-std::string foreign_change(const decision::StoredState& known, const decision::StoredState& seen) {
-    const auto text = [](const decision::StoredState& s) {
+std::string foreign_change(Mode mode, const decision::StoredState& known, const decision::StoredState& seen) {
+    const auto text = [mode](const decision::StoredState& s) {
         const auto count = [](const std::optional<Replicas>& n) {
             return n ? std::to_string(n->count()) : "unset";
         };
-        return "decision " + (s.current ? std::to_string(*s.current) : "unset") + ", prefill " +
-               count(s.prefill) + ", decode " + count(s.decode);
+        const RoleName decode{s.prefill ? Mode::disagg : mode, Role::decode};
+        return "decision " + (s.current ? std::to_string(*s.current) : "unset") +
+               (decode.mode == Mode::agg ? "" : ", prefill " + count(s.prefill)) + ", " + decode.replicas() +
+               ' ' + count(s.decode);
     };
     const bool same =
         known.revision == seen.revision && known.prefill == seen.prefill && known.decode == seen.decode;
@@ -181,7 +184,8 @@ void ServedDeployment::start() {
     callbacks.on_commit = [this](const decision::CommitAnswer& answer) { service_->store_committed(answer); };
     callbacks.on_seen = [this](const decision::StoredState& seen) {
         const decision::Coordinator& ours = service_->coordinator();
-        const std::string change = ours.restored() ? foreign_change(ours.known(), seen) : "";
+        const std::string change =
+            ours.restored() ? foreign_change(service_->planner().config().mode, ours.known(), seen) : "";
         if (!change.empty()) say(spdlog::level::warn, "decisions: " + change);
         service_->store_seen(seen);
     };
@@ -327,7 +331,8 @@ void ServedDeployment::after_change() {
     if (const decision::DecisionRecord* current = coordinator.current()) {
         const bool earlier =
             !std::exchange(logged_decision_, true) && current->published_wall_ms < begun_wall_ms_;
-        for (const DecisionLine& line : decision_lines_.update({coordinator.records().data(), current + 1}))
+        for (const DecisionLine& line : decision_lines_.update(service_->planner().config().mode,
+                                                               {coordinator.records().data(), current + 1}))
             log_of(name_, line.warning ? spdlog::level::warn : spdlog::level::info,
                    (earlier ? "before this start: " : "") + line.text, line.record_json);
     }

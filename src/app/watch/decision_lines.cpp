@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "app/config/config_node.hpp"
+#include "core/role_name.hpp"
 #include "runtime/decision_json.hpp"
 #include "runtime/removals.hpp"
 #include "wire/base/pool_counts.hpp"
@@ -31,20 +32,21 @@ std::optional<std::int64_t> replicas_before(const Node& why, Role role) {
     return std::nullopt;
 }
 
-DecisionLine published_line(const decision::DecisionRecord& record, const PoolCounts& pools_before) {
+DecisionLine published_line(Mode mode, const decision::DecisionRecord& record,
+                            const PoolCounts& pools_before) {
     const Node why = parse_json(record.why_json).value_or(Node{});
     std::string text = fmt::format("decision {}:", record.decision_id);
     for (const Role role : all_roles) {
         const auto& target = role == Role::prefill ? record.prefill : record.decode;
         if (!target) continue;
-        text += fmt::format("{} {} ", text.ends_with(':') ? "" : ",", to_string(role));
+        text += fmt::format("{} {} ", text.ends_with(':') ? "" : ",", RoleName{mode, role}.replicas());
         if (const auto before = replicas_before(why, role); before && *before != target->count())
             text += fmt::format("{} -> ", *before);
         text += std::to_string(target->count());
     }
     if (record.reason) text += fmt::format(" ({})", to_string(*record.reason));
     if (!record.pools.empty()) text += "; " + wire::pools_text(record.pools, pools_before);
-    text += runtime::removals_suffix(runtime::removals_of(record));
+    text += runtime::removals_suffix(mode, runtime::removals_of(record));
     return {false, std::move(text), runtime::decision_json(record)};
 }
 
@@ -58,7 +60,8 @@ DecisionLine outcome_line(const decision::DecisionRecord& record) {
 
 }  // namespace
 
-std::vector<DecisionLine> DecisionLines::update(std::span<const decision::DecisionRecord> records) {
+std::vector<DecisionLine> DecisionLines::update(Mode mode,
+                                                std::span<const decision::DecisionRecord> records) {
     if (records.empty()) return {};
     const DecisionId latest = records.back().decision_id;
     if (latest == logged_id_ && records.back().state == logged_state_) return {};
@@ -73,7 +76,7 @@ std::vector<DecisionLine> DecisionLines::update(std::span<const decision::Decisi
             std::exchange(applied, record.state == DecisionState::acknowledged ? &record.pools : &none);
         if (record.decision_id < first) continue;
         if (record.decision_id != logged_id_) {
-            lines.push_back(published_line(record, *before));
+            lines.push_back(published_line(mode, record, *before));
             logged_state_ = DecisionState::published;
         }
         if (record.state != logged_state_) lines.push_back(outcome_line(record));

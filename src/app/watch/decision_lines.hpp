@@ -23,7 +23,7 @@ class DecisionLines {
 public:
     // Returns the changes since the last call. `records` is ordered oldest first. Of a history that was
     // loaded from the store, only the latest decision is logged.
-    [[nodiscard]] std::vector<DecisionLine> update(std::span<const decision::DecisionRecord> records);
+    [[nodiscard]] std::vector<DecisionLine> update(Mode, std::span<const decision::DecisionRecord> records);
 
 private:
     std::optional<DecisionId> logged_id_;

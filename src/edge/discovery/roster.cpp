@@ -7,6 +7,7 @@
 
 #include "core/assert.hpp"
 #include "core/printable.hpp"
+#include "core/role_name.hpp"
 #include "discovery/card_worker.hpp"
 #include "wire/discovery/discovery_record.hpp"
 #include "wire/discovery/instance_id.hpp"
@@ -241,7 +242,8 @@ std::vector<std::string> Roster::remarks() const {
     for (const Role role : all_roles) {
         const auto& wanted = options_.scope.endpoints[role];
         if (wanted.empty() || workers_.workers()[role] > 0) continue;
-        std::string line = "discovery: no " + std::string{to_string(role)} + " worker is registered under";
+        const RoleName name{apparent_mode(!options_.scope.endpoints.prefill.empty()), role};
+        std::string line = "discovery: no " + name.with("worker") + " is registered under";
         for (const WorkerEndpoint& w : wanted) {
             line += ' ' + options_.scope.name_space + '/' + w.component + '/' + w.endpoint;
         }

@@ -17,19 +17,18 @@ EngineLengths engine_lengths(const std::optional<DiagnosticsReport>& report) {
     return lengths;
 }
 
-void WrongLimitLog::update(Role role, const CapacityResult& capacity, std::vector<NewsLine>& lines) {
+void WrongLimitLog::update(RoleName role, const CapacityResult& capacity, std::vector<NewsLine>& lines) {
     for (const auto& [name, wrong] : {std::pair{"max_num_seqs", capacity.wrong_max_num_seqs},
                                       {"max_num_batched_tokens", capacity.wrong_max_num_batched_tokens}}) {
         if (!wrong) continue;
         const auto whole = [](double n) { return std::to_string(std::llround(n)); };
-        const std::string given =
-            std::string{to_string(role)} + ": " + name + " is given as " + whole(wrong->given);
+        const std::string given = role.prefix() + name + " is given as " + whole(wrong->given);
         if (!logged_.insert(given).second) continue;
         std::string text = given;
         text += wrong->seen > wrong->given ? ", but an engine has run at least "
                                            : ", but requests wait beside batches of ";
         text += whole(wrong->seen) + ", so the planner goes by the engines. Correct or remove capabilities." +
-                std::string{to_string(role)} + "." + name;
+                std::string{to_string(role.role)} + "." + name;
         lines.push_back({true, std::move(text)});
     }
 }

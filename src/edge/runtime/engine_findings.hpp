@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/effect.hpp"
+#include "core/role_name.hpp"
 #include "runtime/news_line.hpp"
 
 namespace dynaplan::runtime {
@@ -21,7 +22,7 @@ struct EngineLengths {
 // Warns once of each batch limit that the engines contradict.
 class WrongLimitLog {
 public:
-    void update(Role, const CapacityResult&, std::vector<NewsLine>& lines);
+    void update(RoleName, const CapacityResult&, std::vector<NewsLine>& lines);
 
 private:
     std::set<std::string> logged_;  // settings with their values

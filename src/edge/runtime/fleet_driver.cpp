@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/role_name.hpp"
+
 namespace dynaplan::runtime {
 
 using Kind = port::FleetOutcome::Kind;
@@ -84,7 +86,8 @@ void FleetDriver::adopt(const port::FleetTarget& before, Replicas desired) {
     const bool is_pool = !before.pool.empty();
     if (!is_pool && decisions.known().*count == desired) return;
     if (before.replicas && before.replicas != desired) {
-        const std::string name = is_pool ? "pool '" + before.pool + "'" : std::string{to_string(before.role)};
+        const RoleName role{service_.planner().config().mode, before.role};
+        const std::string name = is_pool ? "pool '" + before.pool + "'" : role.replicas();
         log_(true, "the fleet was scaled externally: " + name + " from " +
                        std::to_string(before.replicas->count()) + " to " + std::to_string(desired.count()) +
                        "; adopting the new count");

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "core/plural.hpp"
+#include "core/role_name.hpp"
 #include "explain/explanation.hpp"
 #include "explain/pool_text.hpp"
 #include "explain/trial_text.hpp"
@@ -50,15 +51,15 @@ void add_obstacles(Role role, const std::vector<ObstacleResult>& obstacles, Keye
     }
 }
 
-void add_limits(Role role, const RoleWhy& why, TimePoint now, KeyedEvents& found) {
+void add_limits(RoleName name, const RoleWhy& why, TimePoint now, KeyedEvents& found) {
     const auto add = [&](std::string_view cause, const std::string& text) {
-        FleetEvent event{"ScalingDoesNotHelp", true, role, {}, fmt::format("{}: {}", to_string(role), text)};
+        FleetEvent event{"ScalingDoesNotHelp", true, name.role, {}, name.prefix() + text};
         if (why.stages) {
             for (const PoolResult& pool : why.stages->pools) {
                 if (pool.replicas > Replicas{0}) event.pools.push_back(pool.name);
             }
         }
-        found.emplace_back(fmt::format("{} {}", to_string(role), cause), std::move(event));
+        found.emplace_back(fmt::format("{} {}", to_string(name.role), cause), std::move(event));
     };
     if (why.load_reason == Reason::sla_unreachable && why.best_reachable) {
         const std::string code = why.stages ? "" : " (sla_unreachable)";  // as in explanations
@@ -98,13 +99,13 @@ std::string cause_of_change(const ScaleTo& proposal, Role role, const std::strin
 
 }  // namespace
 
-std::vector<FleetEvent> FleetWarnings::update(const Why& why, TimePoint now) {
+std::vector<FleetEvent> FleetWarnings::update(Mode mode, const Why& why, TimePoint now) {
     KeyedEvents found;
     for (const Role role : all_roles) {
         const std::optional<RoleWhy>& own = why.role[role];
         if (own && own->stages) add_obstacles(role, own->stages->obstacles, found);
         if (own && own->stages) add_fallbacks(role, own->stages->pools, found);
-        if (own) add_limits(role, *own, now, found);
+        if (own) add_limits({mode, role}, *own, now, found);
     }
     std::vector<FleetEvent> events;
     for (auto& [key, event] : found) {
@@ -130,7 +131,7 @@ std::vector<FleetEvent> FleetEvents::look() {
     const std::optional<DiagnosticsReport>& tick = service_.diagnostics();
     const TimePoint at = service_.diagnostics_at();
     if (!tick || std::exchange(last_tick_, at) == at) return {};
-    return warnings_.update(tick->why, at);
+    return warnings_.update(service_.planner().config().mode, tick->why, at);
 }
 
 void FleetEvents::observe(const InventoryRead& read) {
@@ -142,8 +143,9 @@ void FleetEvents::observe(const InventoryRead& read) {
 FleetEvent FleetEvents::scaled(Role role, const std::string& pool, Replicas from, Replicas to) {
     FleetEvent event{"Scaled", false, role, {}, ""};
     if (!pool.empty()) event.pools.push_back(pool);
-    event.message = fmt::format("Scaled {} from {} to {} (decision {}, {}){}.",
-                                pool.empty() ? std::string{to_string(role)} : "pool " + pool, from.count(),
+    const RoleName name{service_.planner().config().mode, role};
+    event.message = fmt::format("Scaled{} from {} to {} (decision {}, {}){}.",
+                                pool.empty() ? name.between(" ", "") : " pool " + pool, from.count(),
                                 pluralized(to.count(), "replica"), decision_.value_or(0),
                                 to_string(reason_.value_or(Reason::scale)),
                                 proposal_ ? cause_of_change(*proposal_, role, pool, to) : "");

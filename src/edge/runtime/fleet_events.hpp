@@ -30,7 +30,7 @@ public:
     // Kubernetes deletes an Event after an hour, so a warning that lasts is repeated.
     static constexpr Seconds repeat_after{1800.0};
 
-    [[nodiscard]] std::vector<FleetEvent> update(const Why&, TimePoint now);
+    [[nodiscard]] std::vector<FleetEvent> update(Mode, const Why&, TimePoint now);
 
 private:
     struct Episode {

@@ -47,10 +47,10 @@ std::vector<NewsLine> News::look() {
             look_at_target(role, lines);
             look_at_capability(role, lines);
             if (const auto& why = service_.diagnostics()->why.role[role]; why && why->stages) {
-                trial_logs_[role].update(role, *why->stages, tick_at_, lines);
-                pool_logs_[role].update(role, *why->stages, advisory_, tick_at_, lines);
-                safety_logs_[role].update(role, *why->stages, tick_at_, lines);
-                wrong_limits_.update(role, why->stages->capacity, lines);
+                trial_logs_[role].update(name_of(role), *why->stages, tick_at_, lines);
+                pool_logs_[role].update(name_of(role), *why->stages, advisory_, tick_at_, lines);
+                safety_logs_[role].update(name_of(role), *why->stages, tick_at_, lines);
+                wrong_limits_.update(name_of(role), why->stages->capacity, lines);
             }
         }
     }
@@ -78,8 +78,8 @@ void News::look_at_recommendation(Role role, std::vector<NewsLine>& lines) {
     const bool by_load = why->load_reason && *why->load_reason != Reason::disabled;
     const Reason reason = by_load ? *why->load_reason : why->throughput_reason.value_or(Reason::no_change);
     const std::string action =
-        target ? fmt::format("scale {} {} -> {}", to_string(role), count.count(), target->count())
-               : fmt::format("keep {} at {}", to_string(role), count.count());
+        target ? fmt::format("scale {} {} -> {}", name_of(role).replicas(), count.count(), target->count())
+               : fmt::format("keep {} at {}", name_of(role).replicas(), count.count());
     lines.push_back({false, fmt::format("advisory: would {} ({})", action, to_string(reason))});
 }
 
@@ -96,7 +96,7 @@ void News::look_at_target(Role phase, std::vector<NewsLine>& lines) {
 void News::look_at_capability(Role role, std::vector<NewsLine>& lines) {
     const std::optional<RoleWhy>& why = service_.diagnostics()->why.role[role];
     if (!why || why->missing_capability.empty() || std::exchange(logged_capability_[role], true)) return;
-    lines.push_back({true, fmt::format("{}: load scaling is limited because {}", to_string(role),
+    lines.push_back({true, fmt::format("{}load scaling is limited because {}", name_of(role).prefix(),
                                        explain::missing_capability_text(role, *why))});
 }
 
@@ -207,9 +207,9 @@ void News::look_at_silent(Role role, std::vector<NewsLine>& lines) {
     }
     if (!silence.since) silence.since = now;
     if (now - *silence.since < Service::engines_missing_after || std::exchange(silence.told, true)) return;
-    lines.push_back({true, fmt::format("{}: no FPMs from {} of {} discovered workers; check that they "
+    lines.push_back({true, fmt::format("{}no FPMs from {} of {} discovered workers; check that they "
                                        "publish forward-pass metrics to the bus this planner subscribes to",
-                                       to_string(role), joined - heard, joined)});
+                                       name_of(role).prefix(), joined - heard, joined)});
 }
 
 void News::look_at_models(Role role, std::vector<NewsLine>& lines) {
@@ -218,12 +218,12 @@ void News::look_at_models(Role role, std::vector<NewsLine>& lines) {
     models_off_[role] = off > 0;
     if (off > 0) {
         lines.push_back(
-            {true, fmt::format("{}: measured pass times deviate from the engine models; estimates now follow "
+            {true, fmt::format("{}measured pass times deviate from the engine models; estimates now follow "
                                "the measurements (see dynaplan_engine_pass_time_ratio for the engines)",
-                               to_string(role))});
+                               name_of(role).prefix())});
     } else {
-        lines.push_back(
-            {false, fmt::format("{}: all engine models match measured pass times again", to_string(role))});
+        lines.push_back({false, fmt::format("{}all engine models match measured pass times again",
+                                            name_of(role).prefix())});
     }
 }
 

@@ -26,6 +26,7 @@ public:
     [[nodiscard]] std::vector<NewsLine> look();
 
 private:
+    [[nodiscard]] RoleName name_of(Role role) const { return {service_.planner().config().mode, role}; }
     void look_at_bus(std::vector<NewsLine>&);
     void look_at_refusals(std::vector<NewsLine>&);
     void look_at_losses(std::vector<NewsLine>&);

@@ -9,7 +9,7 @@
 
 namespace dynaplan::runtime {
 
-void PoolLog::update(Role role, const Stages& stages, bool advisory, TimePoint now,
+void PoolLog::update(RoleName name, const Stages& stages, bool advisory, TimePoint now,
                      std::vector<NewsLine>& lines) {
     PoolCounts advised;
     for (const PoolResult& pool : stages.pools) {
@@ -23,8 +23,8 @@ void PoolLog::update(Role role, const Stages& stages, bool advisory, TimePoint n
     const auto warn_once = [&](bool& logged, Replicas workers, std::string_view problem) {
         const bool present = workers > Replicas{0};
         if (std::exchange(logged, present) || !present) return;
-        lines.push_back({true, fmt::format("{}: {} {}", to_string(role),
-                                           pluralized(workers.count(), "worker"), problem)});
+        lines.push_back(
+            {true, fmt::format("{}{} {}", name.prefix(), pluralized(workers.count(), "worker"), problem)});
     };
     warn_once(without_pool_, stages.without_pool,
               "in no pool, which the planner cannot scale; add the pool to the configuration, or stop them");

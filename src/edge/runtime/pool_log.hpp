@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/role.hpp"
+#include "core/role_name.hpp"
 #include "core/stages.hpp"
 #include "runtime/news_line.hpp"
 
@@ -15,7 +15,7 @@ namespace dynaplan::runtime {
 class PoolLog {
 public:
     // Appends what has changed since the previous tick.
-    void update(Role, const Stages&, bool advisory, TimePoint now, std::vector<NewsLine>& lines);
+    void update(RoleName, const Stages&, bool advisory, TimePoint now, std::vector<NewsLine>& lines);
 
 private:
     void update_availability(const PoolResult&, TimePoint now, std::vector<NewsLine>& lines);

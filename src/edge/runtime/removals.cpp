@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "core/role_name.hpp"
+
 namespace dynaplan::runtime {
 
 using nlohmann::ordered_json;
@@ -63,11 +65,12 @@ std::string shell_words(const std::vector<std::string>& ids) {
     return words;
 }
 
-std::string removals_suffix(const Removals& removals) {
+std::string removals_suffix(Mode mode, const Removals& removals) {
     std::string text;
     for (const Role role : all_roles) {
         if (removals[role].empty()) continue;
-        text += fmt::format("{} {} {}", text.empty() ? "; remove" : ",", to_string(role),
+        text += fmt::format("{} {} {}", text.empty() ? "; remove" : ",",
+                            RoleName{mode, role}.or_else(removals[role].size() == 1 ? "worker" : "workers"),
                             shell_words(removals[role]));
     }
     return text;

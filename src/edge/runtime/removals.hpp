@@ -23,7 +23,7 @@ inline constexpr std::size_t removals_max_bytes = 4096;
 
 // Joins ids with spaces. Percent-encodes whatever a shell, an option parser or a terminal would interpret.
 [[nodiscard]] std::string shell_words(const std::vector<std::string>& ids);
-// "; remove decode 7 8", or empty.
-[[nodiscard]] std::string removals_suffix(const Removals&);
+// "; remove decode 7 8", "; remove workers 7 8", or empty.
+[[nodiscard]] std::string removals_suffix(Mode, const Removals&);
 
 }  // namespace dynaplan::runtime

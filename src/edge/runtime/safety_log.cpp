@@ -6,7 +6,7 @@
 
 namespace dynaplan::runtime {
 
-void SafetyLog::update(Role role, const Stages& stages, TimePoint now, std::vector<NewsLine>& lines) {
+void SafetyLog::update(RoleName name, const Stages& stages, TimePoint now, std::vector<NewsLine>& lines) {
     if (!stages.safety || stages.safety->limit != logged_) logged_.reset();
     if (!stages.safety || logged_) return;
     const SafetyLimit limit = stages.safety->limit;
@@ -16,10 +16,9 @@ void SafetyLog::update(Role role, const Stages& stages, TimePoint now, std::vect
     logged_ = limit;
     logged_at_[limit] = now;
     lines.push_back(
-        {true,
-         fmt::format("{}: The safety limit {} {} See docs/guides/troubleshooting.md#a-safety-limit-acts",
-                     to_string(role), to_string(limit),
-                     explain::safety_change(*stages.safety, stages.limit.replicas))});
+        {true, fmt::format("{}The safety limit {} {} See docs/guides/troubleshooting.md#a-safety-limit-acts",
+                           name.prefix(), to_string(limit),
+                           explain::safety_change(*stages.safety, stages.limit.replicas))});
 }
 
 }  // namespace dynaplan::runtime

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/role.hpp"
+#include "core/role_name.hpp"
 #include "core/stages.hpp"
 #include "runtime/news_line.hpp"
 
@@ -17,7 +17,7 @@ public:
     static constexpr Seconds repeat_after{600.0};
 
     // Appends one warning for a limit that has begun to act.
-    void update(Role, const Stages&, TimePoint now, std::vector<NewsLine>& lines);
+    void update(RoleName, const Stages&, TimePoint now, std::vector<NewsLine>& lines);
 
 private:
     std::optional<SafetyLimit> logged_;  // and has acted ever since

@@ -26,12 +26,11 @@ std::string trial_end_text(Symptom symptom, const Stages& stages, std::optional<
 
 }  // namespace
 
-void TrialLog::update(Role role, const Stages& stages, TimePoint now, std::vector<NewsLine>& lines) {
+void TrialLog::update(RoleName name, const Stages& stages, TimePoint now, std::vector<NewsLine>& lines) {
     const std::size_t first = lines.size();
     update_trial(stages, now, lines);
     update_baselines(stages, now, lines);
-    for (std::size_t i = first; i < lines.size(); ++i)
-        lines[i].text.insert(0, std::string{to_string(role)} + ": ");
+    for (std::size_t i = first; i < lines.size(); ++i) lines[i].text.insert(0, name.prefix());
 }
 
 void TrialLog::update_trial(const Stages& stages, TimePoint now, std::vector<NewsLine>& lines) {

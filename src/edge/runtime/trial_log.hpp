@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/role.hpp"
+#include "core/role_name.hpp"
 #include "core/stages.hpp"
 #include "runtime/news_line.hpp"
 
@@ -18,7 +18,7 @@ public:
     static constexpr Seconds episode_gap{300.0};
 
     // Appends what has changed since the previous tick.
-    void update(Role, const Stages&, TimePoint now, std::vector<NewsLine>& lines);
+    void update(RoleName, const Stages&, TimePoint now, std::vector<NewsLine>& lines);
 
 private:
     void update_trial(const Stages&, TimePoint now, std::vector<NewsLine>& lines);

@@ -5,6 +5,7 @@
 
 #include "core/duration.hpp"
 #include "core/fields/config_field_row.hpp"
+#include "core/role_name.hpp"
 #include "schedule/calendar.hpp"
 #include "schedule/cron.hpp"
 
@@ -88,8 +89,9 @@ void check_counts(const Entry& e, const PlannerConfig& c, Problems& out) {
         if (count == c.minimum(role)) continue;
         largest = field;
         if (const auto most = c.maximum(role); most && count > *most)
-            out.push_back({field, "is above the maximum of " + std::to_string(most->count()) + " for " +
-                                      std::string{to_string(role)} + "; lower it or raise the maximum"});
+            out.push_back({field, "is above the maximum of " + std::to_string(most->count()) +
+                                      RoleName{c.mode, role}.between(" for ", "") +
+                                      "; lower it or raise the maximum"});
     }
     if (!largest.empty() && c.max_gpu_budget >= 0 && gpus > static_cast<double>(c.max_gpu_budget))
         out.push_back({largest, "needs " + text_of(gpus) + " GPUs, and max_gpu_budget is " +
@@ -98,9 +100,9 @@ void check_counts(const Entry& e, const PlannerConfig& c, Problems& out) {
 
 void check_maximums(const Entry& e, const PlannerConfig& c, Problems& out) {
     for (const Role role : all_roles) {
-        const std::string name{to_string(role)};
+        const std::string of_role = RoleName{c.mode, role}.between(" for ", "");
         const bool own = (role == Role::prefill ? e.prefill_max_endpoint : e.decode_max_endpoint).has_value();
-        const std::string field = (own ? name + "_" : "") + "max_endpoint";
+        const std::string field = (own ? std::string{to_string(role)} + "_" : "") + "max_endpoint";
         if (own && (c.mode == Mode::agg || !has_role(c.mode, role)))
             out.push_back(
                 {field, "is not allowed in mode " + std::string{to_string(c.mode)} + "; use max_endpoint"});
@@ -108,11 +110,10 @@ void check_maximums(const Entry& e, const PlannerConfig& c, Problems& out) {
         if (!count || !has_role(c.mode, role)) continue;
         if (const Replicas least = std::max(c.minimum(role), e.minimum(role).value_or(Replicas{0}));
             *count < least)
-            out.push_back({field, "is below the minimum of " + std::to_string(least.count()) + " for " +
-                                      name + "; raise it or lower the minimum"});
+            out.push_back({field, "is below the minimum of " + std::to_string(least.count()) + of_role +
+                                      "; raise it or lower the minimum"});
         if (const auto most = c.maximum(role); most && *count > *most)
-            out.push_back({field, "is above the maximum of " + std::to_string(most->count()) + " for " +
-                                      name +
+            out.push_back({field, "is above the maximum of " + std::to_string(most->count()) + of_role +
                                       ", which a schedule can only lower; lower it or raise that maximum"});
     }
 }

@@ -7,6 +7,7 @@
 
 #include "core/fields/config_field.hpp"
 #include "core/plural.hpp"
+#include "core/role_name.hpp"
 #include "plan/planner_state.hpp"
 
 namespace dynaplan::plan {
@@ -101,7 +102,7 @@ bool copy_policy(ScalingPolicy& from, ScalingPolicy& to, const Compatible& same,
     for (const Role role : roles_in(before.mode)) {
         const std::vector<ForwardPass> samples = from.samples(role);
         if (samples.empty()) continue;
-        const std::string name = std::string{to_string(role)} + " model";
+        const std::string name = RoleName{before.mode, role}.with("model");
         const bool same_work =
             has_role(after.mode, role) && (before.mode == Mode::agg) == (after.mode == Mode::agg);
         if (same.models) {

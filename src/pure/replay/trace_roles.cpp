@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "core/role_name.hpp"
+
 namespace dynaplan::replay {
 
 namespace {
@@ -92,7 +94,7 @@ std::vector<std::string> complete(PlannerConfig& config, const TraceFacts& facts
         std::optional<std::int64_t>& gpus =
             role == Role::prefill ? config.prefill_engine_num_gpu : config.decode_engine_num_gpu;
         fill(gpus, std::optional<std::int64_t>{1}, "1 GPU");
-        if (!put_in.empty()) said.push_back(std::string{to_string(role)} + ": " + put_in);
+        if (!put_in.empty()) said.push_back(RoleName{config.mode, role}.prefix() + put_in);
     }
     return said;
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "core/role_name.hpp"
+
 namespace dynaplan::sim {
 
 namespace {
@@ -10,10 +12,10 @@ namespace {
 bool probability(double p) { return p >= 0.0 && p <= 1.0; }
 bool duration(Seconds s) { return s.count() >= 0.0 && s.count() < 1e9; }
 
-void pool_problems(const Pool& pool, std::vector<std::string>& found) {
+void pool_problems(Mode mode, const Pool& pool, std::vector<std::string>& found) {
     constexpr double most_losses_per_day = 1440.0;
     const RoleConfig& r = pool.config;
-    const std::string name = pool.name.empty() ? std::string{to_string(pool.role)} : "pool " + pool.name;
+    const std::string name = pool.name.empty() ? RoleName{mode, pool.role}.replicas() : "pool " + pool.name;
     const auto valid = [](const StockStep& s) { return duration(s.from) && s.replicas >= 0; };
     if (!std::ranges::all_of(pool.stock, valid) || !std::ranges::is_sorted(pool.stock, {}, &StockStep::from))
         found.push_back(name + ": stock must be in order of time, and not negative");
@@ -53,7 +55,7 @@ std::vector<Pool> pools_of(const FleetConfig& c) {
 std::vector<std::string> problems(const FleetConfig& c) {
     std::vector<std::string> found = problems(c.traffic);
     const std::vector<Pool> pools = pools_of(c);
-    for (const Pool& pool : pools) pool_problems(pool, found);
+    for (const Pool& pool : pools) pool_problems(c.mode, pool, found);
     for (const Role role : all_roles) {
         if (has_role(c.mode, role) != (std::ranges::count(pools, role, &Pool::role) > 0))
             found.emplace_back("pools: each role of the mode, and no other, requires a pool");

@@ -31,14 +31,14 @@ class WorkloadEvents(WorkloadCase):
         self.create_workload()
         self.serve(rules=without_events(workload_rules()) + [CREATE_EVENTS])
         self.assert_follows_load(self.desired)
-        for message in (r"Scaled decode from 1 to 2 replicas \(decision 0, scale_up\): \w+",
-                        r"Scaled decode from \d to 1 replica \(decision \d+, \w+\): \w+"):
+        for message in (r"Scaled from 1 to 2 replicas \(decision 0, scale_up\): \w+",
+                        r"Scaled from \d to 1 replica \(decision \d+, \w+\): \w+"):
             assert_describes(self, "deployment", "vllm", "Normal", "Scaled", message)
 
     def test_describe_tells_that_scaling_does_not_help(self) -> None:
         self.create_workload()
         self.serve({"itl": 1}, without_events(workload_rules()) + [CREATE_EVENTS])
-        assert_describes(self, "deployment", "vllm", "Warning", "ScalingDoesNotHelp", "decode: Scaling does not help: an idle replica")
+        assert_describes(self, "deployment", "vllm", "Warning", "ScalingDoesNotHelp", "Scaling does not help: an idle replica")
 
     def test_refused_events_are_logged_once_and_do_not_affect_scaling(self) -> None:
         self.create_workload()

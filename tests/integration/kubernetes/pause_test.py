@@ -54,7 +54,7 @@ class Workloads(WorkloadCase):
         until(lambda: self.desired() == 3, "the new pin is applied")
         self.set_desired(5)
         until(lambda: self.desired() == 3, "the pin is restored")
-        assert_describes(self, "deployment", "vllm", "Warning", "Scaled", "Scaled decode from 5 to 3 .*A manual change was cut")
+        assert_describes(self, "deployment", "vllm", "Warning", "Scaled", "Scaled from 5 to 3 .*A manual change was cut")
         self.run_tool("sh", "-euc", ANNOTATE_PIN.replace("=3", "=9"))
         assert_describes(self, "deployment", "vllm", "Warning", "Paused", "Scaling is paused at 9 .*not applied.* budget 8")
         wait_paused(leader)

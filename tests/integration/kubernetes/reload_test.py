@@ -56,7 +56,7 @@ class Reload(NodeCase):
         self.api.patch("deployments", "chat/scale", {"spec": {"replicas": 12}})
         planner.err.until("chat: .*scaled externally")
         self.assertEqual(planner.err.until(r"applied: deployment/chat from 12 to (\d+)"), "8")
-        assert_describes(self, "deployment", "chat", "Warning", "Scaled", "Scaled decode from 12 to 8 .*A manual change was cut")
+        assert_describes(self, "deployment", "chat", "Warning", "Scaled", "Scaled from 12 to 8 .*A manual change was cut")
         self.assertEqual(self.desired(name="code"), 2)
 
     def test_a_pause_is_answered_although_a_deployment_is_removed_meanwhile(self):

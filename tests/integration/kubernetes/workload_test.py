@@ -91,7 +91,7 @@ class Workloads(WorkloadCase):
         planner.err.until("decision 0: applied: deployment/vllm from 1 to 2 replicas")
         self.assertEqual(conflicts, [])
         self.set_desired(3)
-        planner.err.until("scaled externally: decode from 2 to 3")
+        planner.err.until("scaled externally: replicas from 2 to 3")
         wait_inventory(planner, ready=3, expected=3)
 
     def test_a_rolling_update_is_reported(self):

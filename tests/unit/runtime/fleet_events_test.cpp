@@ -12,16 +12,17 @@ TEST_CASE("fleet events: a warning comes once for each episode, and again before
     why.role.decode.emplace().stages.emplace().baselines.push_back(
         {Symptom::rejections, 0.02, at_seconds(600.0)});
     FleetWarnings warnings;
-    const std::vector<FleetEvent> first = warnings.update(why, at_seconds(0.0));
+    const std::vector<FleetEvent> first = warnings.update(Mode::disagg, why, at_seconds(0.0));
     REQUIRE(first.size() == 1);
     CHECK(first[0].reason == "ScalingDoesNotHelp");
     CHECK(first[0].message.starts_with("decode: Scaling does not help: 2% of the requests"));
     std::size_t repeats = 0;
     for (int minute = 1; minute <= 40; ++minute)
-        repeats += warnings.update(minute % 2 == 0 ? why : Why{}, at_seconds(60.0 * minute)).size();
+        repeats +=
+            warnings.update(Mode::disagg, minute % 2 == 0 ? why : Why{}, at_seconds(60.0 * minute)).size();
     CHECK(repeats == 1);
-    CHECK(warnings.update({}, at_seconds(2800.0)).empty());
-    CHECK(warnings.update(why, at_seconds(2805.0)).size() == 1);
+    CHECK(warnings.update(Mode::disagg, {}, at_seconds(2800.0)).empty());
+    CHECK(warnings.update(Mode::disagg, why, at_seconds(2805.0)).size() == 1);
 }
 
 TEST_CASE("fleet events: TargetsMissed warns when most requests are measured to be late") {
@@ -30,13 +31,13 @@ TEST_CASE("fleet events: TargetsMissed warns when most requests are measured to 
         CapacityResult& capacity = why.role.decode.emplace().stages.emplace().capacity;
         capacity.attainment = attainment;
         capacity.attainment_source = source;
-        return FleetWarnings{}.update(why, at_seconds(0.0));
+        return FleetWarnings{}.update(Mode::agg, why, at_seconds(0.0));
     };
     const std::vector<FleetEvent> missed = events(0.2, AttainmentSource::measured);
     REQUIRE(missed.size() == 1);
     CHECK(missed[0].reason == "TargetsMissed");
     CHECK(missed[0].warning);
-    CHECK(missed[0].message.starts_with("decode: Only 20% of the requests meet the latency targets."));
+    CHECK(missed[0].message.starts_with("Only 20% of the requests meet the latency targets."));
     CHECK(events(0.5, AttainmentSource::measured).empty());
     CHECK(events(0.2, AttainmentSource::estimated).empty());
 }

@@ -11,7 +11,7 @@ struct PoolLogRig {
     }
     std::string tick(double t, bool advisory = false) {
         std::vector<NewsLine> lines;
-        log.update(Role::decode, stages, advisory, at_seconds(t), lines);
+        log.update({Mode::disagg, Role::decode}, stages, advisory, at_seconds(t), lines);
         std::string text;
         for (const NewsLine& line : lines) text += (line.warning ? "warning: " : "") + line.text + '\n';
         return text;

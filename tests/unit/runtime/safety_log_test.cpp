@@ -15,7 +15,7 @@ struct LimitedRole {
         Stages& stages = report.why.role.decode.emplace().stages.emplace();
         stages.limit.replicas = Replicas{13};
         if (limit) stages.safety = SafetyResult{*limit, Replicas{40}};
-        log.update(Role::decode, stages, at_seconds(seconds), lines);
+        log.update({Mode::disagg, Role::decode}, stages, at_seconds(seconds), lines);
         found.take(report, Mode::decode, {}, at_seconds(seconds));
         return lines.size();
     }

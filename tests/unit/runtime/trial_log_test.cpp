@@ -18,7 +18,7 @@ struct LoggedRole {
     std::vector<std::string> run(double seconds) {
         std::vector<NewsLine> lines;
         for (const double end_s = now_s + seconds; now_s < end_s; now_s += 5.0)
-            log.update(Role::decode, stages, at_seconds(now_s), lines);
+            log.update({Mode::disagg, Role::decode}, stages, at_seconds(now_s), lines);
         std::vector<std::string> texts;
         texts.reserve(lines.size());
         for (const NewsLine& line : lines) texts.push_back((line.warning ? "!" : "") + line.text);

@@ -5,26 +5,28 @@
 #include <unistd.h>
 
 #include "core/printable.hpp"
+#include "core/role_name.hpp"
 #include "wire/base/pool_counts.hpp"
 
 namespace dynaplan::app {
 
 std::string readable(const SeenDecision& decision) {
     std::string counts;
-    const auto add = [&counts](const char* role, const std::optional<std::int64_t>& n) {
+    const Mode mode = apparent_mode(decision.prefill.has_value());
+    const auto add = [&counts, mode](Role role, const std::optional<std::int64_t>& n) {
         if (!n) return;
         counts += counts.empty() ? ": " : ", ";
-        counts += role;
+        counts += RoleName{mode, role}.replicas();
         counts += ' ' + std::to_string(*n);
     };
-    add("prefill", decision.prefill);
-    add("decode", decision.decode);
+    add(Role::prefill, decision.prefill);
+    add(Role::decode, decision.decode);
     std::string line = "decision " + std::to_string(decision.id) + ' ' +
                        (decision.state.empty() ? "closed" : printable(decision.state)) + counts;
     if (!decision.reason.empty()) line += " (" + printable(decision.reason) + ')';
     if (!decision.published_at.empty()) line += ", " + printable(decision.published_at);
     if (!decision.pools.empty()) line += "; " + wire::pools_text(decision.pools);
-    return line + runtime::removals_suffix(decision.remove_workers);
+    return line + runtime::removals_suffix(mode, decision.remove_workers);
 }
 
 bool writes_json(bool asked_for) { return asked_for || ::isatty(STDOUT_FILENO) != 1; }

@@ -12,6 +12,7 @@
 #include "app/cli/operate/planner_client.hpp"
 #include "app/config/config_value.hpp"
 #include "core/fields/config_field.hpp"
+#include "core/role_name.hpp"
 #include "wire/base/percent.hpp"
 
 namespace dynaplan::app {
@@ -45,9 +46,13 @@ std::string explanation_text(const ordered_json& answer, bool stages) {
             out += prefix + line + "\n";
     };
     const ordered_json roles = answer.value("roles", ordered_json::object());
-    for (const auto& [role, about] : roles.items()) {
+    const Mode mode = answer.value("mode", "") == "agg" ? Mode::agg : Mode::disagg;
+    for (const Role role : all_roles) {
+        const auto found = roles.find(std::string{to_string(role)});
+        if (found == roles.end()) continue;
+        const ordered_json& about = *found;
         // An older planner sends only `text`.
-        out += role + ": " + about.value("conclusion", about.value("text", "")) + "\n";
+        out += RoleName{mode, role}.prefix() + about.value("conclusion", about.value("text", "")) + "\n";
         append(about, "findings", "  ");
         append(about, stages || !about.contains("summary") ? "lines" : "summary", "  ");
     }

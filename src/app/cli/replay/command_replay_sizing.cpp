@@ -90,7 +90,7 @@ std::string sizing_text(const replay::Sizing& sizing) {
     std::string out;
     for (const Role role : all_roles) {
         if (!has_role(sizing.mode, role)) continue;
-        out += sizing.mode == Mode::agg ? fmt::format("\nsizing of agg at {} and {}\n", ttft, itl)
+        out += sizing.mode == Mode::agg ? fmt::format("\nsizing at {} and {}\n", ttft, itl)
                                         : fmt::format("\nsizing of {} at {}\n", to_string(role),
                                                       role == Role::prefill ? ttft : itl);
         out += role_text(sizing, role);

@@ -9,6 +9,7 @@
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/cli/replay/command_replay_sizing.hpp"
 #include "core/plural.hpp"
+#include "core/role_name.hpp"
 #include "explain/explanation.hpp"
 #include "wire/base/date_time.hpp"
 #include "wire/base/pool_counts.hpp"
@@ -55,14 +56,14 @@ std::string change_text(const DecisionRow& row, Role role) {
 }
 
 // The estimate that decided and what it was compared with, of each role that changes.
-std::string estimate_text(const DecisionRow& row) {
+std::string estimate_text(Mode mode, const DecisionRow& row) {
     std::string text;
     for (const Role role : all_roles) {
         const auto& target = role == Role::prefill ? row.scale.prefill : row.scale.decode;
         const auto& why = row.scale.why.role[role];
         if (!target || !why || target == before(row, role)) continue;
         if (!text.empty()) text += "; ";
-        text += fmt::format("{}: {}", to_string(role), explain::change_detail(role, *why, *target));
+        text += RoleName{mode, role}.prefix() + explain::change_detail(role, *why, *target);
     }
     return text;
 }
@@ -83,13 +84,25 @@ bool repeats(const DecisionRow& a, const DecisionRow& b) {
            a.scale.reason == b.scale.reason;
 }
 
-void append_decisions(std::string& out, const RunReport& report) {
+// The mode can change within a journal.
+Mode shown_mode(const ReplayJob& job) {
+    const auto scales_prefill = [](const DecisionRow& row) { return row.scale.prefill.has_value(); };
+    if (std::ranges::any_of(job.report.decisions(), scales_prefill)) return Mode::disagg;
+    return job.mode.value_or(Mode::disagg);
+}
+
+std::string count_columns(Mode mode, const std::string& prefill, const std::string& decode) {
+    return mode == Mode::agg ? fmt::format("{:>9}", decode) : fmt::format("{:>9}  {:>9}", prefill, decode);
+}
+
+void append_decisions(std::string& out, Mode mode, const RunReport& report) {
     const auto& rows = report.decisions();
     if (rows.empty()) {
         out += "no decisions\n";
         return;
     }
-    out += fmt::format("{:>11}  {:>9}  {:>9}  {:<22} {:<24} {}\n", "time", "prefill", "decode", "reason",
+    out += fmt::format("{:>11}  {}  {:<22} {:<24} {}\n", "time",
+                       count_columns(mode, "prefill", RoleName{mode, Role::decode}.replicas()), "reason",
                        "decision", "details");
     PoolCounts published;  // a journal does not record the observed counts
     for (std::size_t i = 0; i < rows.size();) {
@@ -100,17 +113,18 @@ void append_decisions(std::string& out, const RunReport& report) {
         if (end - i > 1) fate += fmt::format(" (x{})", end - i);
         const PoolCounts& observed = row.scale.observed_pools;
         std::string details = wire::pools_text(row.scale.pools, observed.empty() ? published : observed);
-        if (const std::string estimate = estimate_text(row); !estimate.empty())
+        if (const std::string estimate = estimate_text(mode, row); !estimate.empty())
             details += (details.empty() ? "" : "; ") + estimate;
         if (row.fate.decision_id) published = row.scale.pools;
-        out += fmt::format("{:>11}  {:>9}  {:>9}  {:<22} {:<24} {}\n", clock_text(row.at),
-                           change_text(row, Role::prefill), change_text(row, Role::decode),
-                           to_string(row.scale.reason), fate, details);
+        out +=
+            fmt::format("{:>11}  {}  {:<22} {:<24} {}\n", clock_text(row.at),
+                        count_columns(mode, change_text(row, Role::prefill), change_text(row, Role::decode)),
+                        to_string(row.scale.reason), fate, details);
         i = end;
     }
 }
 
-void append_holds(std::string& out, const RunReport& report) {
+void append_holds(std::string& out, Mode mode, const RunReport& report) {
     struct Sum {
         std::int64_t spans = 0;
         std::int64_t ticks = 0;
@@ -127,7 +141,8 @@ void append_holds(std::string& out, const RunReport& report) {
     if (sums.empty()) return;
     out += "\nholds\n";
     for (const auto& [key, s] : sums) {
-        out += fmt::format("  {:<8} {:<22} {}, {}, {} to {}\n", to_string(key.first), to_string(key.second),
+        const std::string role = mode == Mode::agg ? "" : fmt::format("{:<8} ", to_string(key.first));
+        out += fmt::format("  {}{:<22} {}, {}, {} to {}\n", role, to_string(key.second),
                            pluralized(s.spans, "time"), pluralized(s.ticks, "tick"), clock_text(s.first),
                            clock_text(s.last));
     }
@@ -153,6 +168,11 @@ void append_refusals(std::string& out, const replay::Refusals& refusals) {
             out += fmt::format("              {}{}\n", place, p.message);
         }
     }
+}
+
+std::string engines_text(const ReplayJob& job) {
+    if (job.mode == Mode::agg && job.engines.prefill == 0) return std::to_string(job.engines.decode);
+    return fmt::format("{} prefill, {} decode", job.engines.prefill, job.engines.decode);
 }
 
 void append_summary(std::string& out, const ReplayJob& job) {
@@ -186,8 +206,7 @@ void append_summary(std::string& out, const ReplayJob& job) {
     }
     if (job.late > 0) out += fmt::format(", {} more than 2 s late", job.late);
     out += "\n";
-    if (job.engines.prefill + job.engines.decode > 0)
-        out += fmt::format("  engines     {} prefill, {} decode\n", job.engines.prefill, job.engines.decode);
+    if (job.engines.prefill + job.engines.decode > 0) out += "  engines     " + engines_text(job) + '\n';
     append_refusals(out, job.refusals);
     if (job.effects_verified && (*job.effects_verified > 0 || !job.changed_decisions)) {
         out += fmt::format("  verified    {}{}\n", pluralized(*job.effects_verified, "effect"),
@@ -212,21 +231,23 @@ void append_block(std::string& out, std::string_view label, std::string_view tex
     }
 }
 
-std::string target_text(const ScalingTarget& target) {
+std::string target_text(Mode mode, const ScalingTarget& target) {
     std::string text;
     for (const Role role : all_roles) {
         if (const auto& count = target[role])
-            text += fmt::format("{}{} {}", text.empty() ? "" : ", ", to_string(role), count->count());
+            text += fmt::format("{}{} {}", text.empty() ? "" : ", ", RoleName{mode, role}.replicas(),
+                                count->count());
     }
     return text.empty() ? "no change" : text;
 }
 
-void append_changed_decisions(std::string& out, const std::vector<replay::ChangedDecision>& changes) {
+void append_changed_decisions(std::string& out, Mode mode,
+                              const std::vector<replay::ChangedDecision>& changes) {
     out += fmt::format("\nThe journal has another policy revision. Decisions that would now differ: {}\n",
                        changes.size());
     for (const replay::ChangedDecision& c : changes) {
-        out += fmt::format("{:>11}  recorded: {}; now: {}", clock_text(c.first), target_text(c.recorded),
-                           target_text(c.replayed));
+        out += fmt::format("{:>11}  recorded: {}; now: {}", clock_text(c.first),
+                           target_text(mode, c.recorded), target_text(mode, c.replayed));
         out += c.ticks > 1 ? fmt::format(" ({} ticks, until {})\n", c.ticks, clock_text(c.last)) : "\n";
     }
 }
@@ -247,7 +268,7 @@ void append_sizing(std::string& out, const replay::Sizing& sizing, const RunRepo
     }
 }
 
-void append_explanation(std::string& out, const ReplayJob& job) {
+void append_explanation(std::string& out, Mode mode, const ReplayJob& job) {
     if (!job.options.explain) return;
     const auto& explained = job.report.explained();
     if (!explained) {
@@ -257,7 +278,7 @@ void append_explanation(std::string& out, const ReplayJob& job) {
     out += fmt::format("\nExplanation of the tick at {}:\n", clock_text(explained->at));
     for (const Role role : all_roles) {
         const std::string text = explain::explanation_of(role, explained->report, explained->at);
-        if (!text.empty()) out += fmt::format("  {}: {}\n", to_string(role), text);
+        if (!text.empty()) out += fmt::format("  {}{}\n", RoleName{mode, role}.prefix(), text);
     }
 }
 
@@ -265,12 +286,13 @@ void append_explanation(std::string& out, const ReplayJob& job) {
 
 std::string render_text(const ReplayJob& job) {
     std::string out;
-    append_decisions(out, job.report);
-    append_holds(out, job.report);
+    const Mode mode = shown_mode(job);
+    append_decisions(out, mode, job.report);
+    append_holds(out, mode, job.report);
     append_summary(out, job);
     if (job.sizing) append_sizing(out, *job.sizing, job.report);
-    if (job.changed_decisions) append_changed_decisions(out, *job.changed_decisions);
-    append_explanation(out, job);
+    if (job.changed_decisions) append_changed_decisions(out, mode, *job.changed_decisions);
+    append_explanation(out, mode, job);
     for (const Difference& d : job.differences) {
         out += fmt::format("\n{}\n", d.where);
         append_block(out, job.expectations ? "why" : "event", d.event);

@@ -9,6 +9,7 @@
 #include "app/input/request_files.hpp"
 #include "app/input/temporary_spool.hpp"
 #include "core/algorithm_choice.hpp"
+#include "core/role_name.hpp"
 #include "plan/engine_limit.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/recording.hpp"
@@ -73,7 +74,8 @@ void leave_kv_limit_open(ReplayJob& job, const PlannerConfig& config, replay::Tr
     facts.role.prefill.kv_tokens_max = 0;
     const std::int64_t seen = std::exchange(facts.role.decode.kv_tokens_max, 0);
     if (seen == 0 || !has_decode(config.mode) || config.capabilities.decode.max_kv_tokens) return;
-    job.notes.push_back("decode: no KV cache limit (" + std::to_string(seen) +
+    job.notes.push_back(RoleName{config.mode, Role::decode}.prefix() + "no KV cache limit (" +
+                        std::to_string(seen) +
                         " tokens seen); set capabilities.decode.max_kv_tokens to apply one");
 }
 

@@ -19,6 +19,7 @@
 #include "app/cli/simulate/simulate_summary.hpp"
 #include "app/cli/trace_flags.hpp"
 #include "app/input/files.hpp"
+#include "core/role_name.hpp"
 
 namespace dynaplan::app {
 
@@ -63,9 +64,9 @@ void warn_of_unused_faults(const trial::Setup& setup, const Comparison& comparis
         if (std::ranges::none_of(comparison.policies, affected))
             tell_lines(
                 "warning: ",
-                {fmt::format(
-                    "--fault for {} replica {} from {:g} s has no effect: no policy had that replica then",
-                    to_string(fault.role), fault.replica, fault.from.count())});
+                {fmt::format("--fault for {} {} from {:g} s has no effect: no policy had that replica then",
+                             RoleName{setup.fleet.mode, fault.role}.with("replica"), fault.replica,
+                             fault.from.count())});
     }
 }
 

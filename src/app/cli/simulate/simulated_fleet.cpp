@@ -7,6 +7,7 @@
 
 #include "app/cli/simulate/simulated_engine.hpp"
 #include "app/input/profile_files.hpp"
+#include "core/role_name.hpp"
 #include "trial/foresight.hpp"
 #include "trial/measured_engine.hpp"
 
@@ -141,8 +142,9 @@ private:
             choose<std::string>(name + ".pass_time", "--pass-time",
                                 {{pass_time_text(speed.time.affine), InputOrigin::measured, engine.from}});
         } else if (linear.value) {
-            remarks_.notes.push_back(fmt::format("a linear fit of the recorded {} passes is --pass-time {}",
-                                                 name, pass_time_text(*linear.value)));
+            remarks_.notes.push_back(fmt::format("a linear fit of the recorded {} is --pass-time {}",
+                                                 RoleName{fleet_.mode, role}.with("passes"),
+                                                 pass_time_text(*linear.value)));
         }
     }
 

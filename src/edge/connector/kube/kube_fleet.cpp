@@ -6,6 +6,7 @@
 #include "cluster/deletion_cost.hpp"
 #include "connector/kube/clocks.hpp"
 #include "core/assert.hpp"
+#include "core/role_name.hpp"
 #include "net/http/http_status.hpp"
 
 namespace dynaplan::connector {
@@ -193,10 +194,11 @@ void KubeFleet::write() {
     if (!work_->order.may_write()) return fail("this planner is no longer the leader");
     const cluster::PoolChange& next = work_->scaling->changes()[work_->scaling->applied()];
     if (const auto* costlier = costlier_target(); costlier != nullptr && next.to > next.from) {
+        const RoleName role{apparent_mode(options_.pools.needed.prefill), costlier->role};
         const std::string kind =
-            costlier->pool.empty() ? std::string{to_string(costlier->role)} : "'" + costlier->pool + "'";
+            costlier->pool.empty() ? role.with("replica") : "'" + costlier->pool + "' replica";
         return fail(next.pool + " was not scaled up: a " + kind +
-                    " replica now takes more GPUs or watts than the decision assumed");
+                    " now takes more GPUs or watts than the decision assumed");
     }
     if (Part* part = part_of(next)) part->inventory.history().sent(next.to);
     client_.call(work_->scaling->call(),

@@ -150,6 +150,7 @@ std::string explanation_json(const Service& service, const Surroundings& around)
     explain::append_explanation_json(out, service.diagnostics_at(), *service.diagnostics(),
                                      [&](wire::JsonWriter& w, std::optional<Role> role) {
                                          if (role) return write_role_status(w, service, around, *role);
+                                         w.member("mode", to_string(service.planner().config().mode));
                                          w.member("advisory", service.planner().config().advisory);
                                          w.member("measure_only", service.planner().config().measure_only);
                                          w.member_or_null("scale_down_window_s",

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/algorithm_choice.hpp"
+#include "core/role_name.hpp"
 #include "plan/pipeline/explain/target_survey.hpp"
 #include "wire/base/json_units.hpp"
 
@@ -57,8 +58,8 @@ std::string survey_note(const plan::TargetSurvey& survey, const Service& service
     for (const Role role : all_roles) {
         const std::optional<RoleWhy>& why = report->why.role[role];
         if (why && why->stages && !why->stages->reference_pool.empty())
-            note += " The " + std::string{to_string(role)} + " replicas are those of pool " +
-                    why->stages->reference_pool + '.';
+            note += " The " + RoleName{service.planner().config().mode, role}.with("replicas") +
+                    " are those of pool " + why->stages->reference_pool + '.';
     }
     if (!survey.ttft.p50 && !survey.itl.p50)
         note += " Percentiles need recent requests, and the metrics of the engines, a frontend or a gateway.";

@@ -6,6 +6,7 @@
 #include "core/algorithm_choice.hpp"
 #include "core/fields/pool_fields.hpp"
 #include "core/plural.hpp"
+#include "core/role_name.hpp"
 
 namespace dynaplan {
 namespace {
@@ -111,11 +112,10 @@ void check_maximum(const PlannerConfig& c, Problems& out) {
         if (!most || *most >= c.minimum(role)) continue;
         const std::string name{to_string(role)};
         const bool own = (role == Role::prefill ? c.prefill_max_endpoint : c.decode_max_endpoint).has_value();
-        out.push_back(
-            {own ? name + "_max_endpoint" : "max_endpoint",
-             "is " + std::to_string(most->count()) + ", below the minimum of " +
-                 pluralized(c.minimum(role).count(), c.mode == Mode::agg ? "replica" : name + " replica") +
-                 "; raise it or lower the minimum"});
+        out.push_back({own ? name + "_max_endpoint" : "max_endpoint",
+                       "is " + std::to_string(most->count()) + ", below the minimum of " +
+                           pluralized(c.minimum(role).count(), RoleName{c.mode, role}.with("replica")) +
+                           "; raise it or lower the minimum"});
     }
     if (static_cast<double>(c.min_gpu_budget) > gpus)
         out.push_back({"min_gpu_budget", "cannot be reached: the maximum replica counts use " +
@@ -135,9 +135,8 @@ void check_budget(const PlannerConfig& c, Problems& out) {
         const auto each = gpus ? gpus->count() : 1;
         total += static_cast<double>(n) * static_cast<double>(each);
         if (!arithmetic.empty()) arithmetic += " + ";
-        arithmetic +=
-            pluralized(n, c.mode == Mode::agg ? "replica" : std::string{to_string(role)} + " replica") +
-            " x " + (gpus ? "" : "at least ") + pluralized(each, "GPU");
+        arithmetic += pluralized(n, RoleName{c.mode, role}.with("replica")) + " x " +
+                      (gpus ? "" : "at least ") + pluralized(each, "GPU");
     }
     if (total <= static_cast<double>(c.max_gpu_budget)) return;
     out.push_back({"max_gpu_budget", "the minimum does not fit: " + arithmetic + " = " + text_of(total) +

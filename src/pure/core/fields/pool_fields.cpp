@@ -4,6 +4,7 @@
 
 #include "core/algorithm_choice.hpp"
 #include "core/fields/config_field_row.hpp"
+#include "core/role_name.hpp"
 
 namespace dynaplan {
 
@@ -77,12 +78,13 @@ double check_role(Role role, const PlannerConfig& c, std::vector<Problem>& out) 
         out.push_back({"pools", "has no pool for " + name + "; add one with role: " + name});
         return 0.0;
     }
+    const std::string pools = RoleName{c.mode, role}.with("pools");
     const auto minimum = static_cast<double>(c.minimum(role).count());
     if (most < minimum)
-        out.push_back({"pools", "the max_replicas of the " + name + " pools add up to " + text_of(most) +
+        out.push_back({"pools", "the max_replicas of the " + pools + " add up to " + text_of(most) +
                                     ", below the role's minimum; raise one or lower min_endpoint"});
     if (const auto maximum = c.maximum(role); maximum && least > static_cast<double>(maximum->count()))
-        out.push_back({"pools", "the min_replicas of the " + name + " pools add up to " + text_of(least) +
+        out.push_back({"pools", "the min_replicas of the " + pools + " add up to " + text_of(least) +
                                     ", above the role's maximum; lower one or raise max_endpoint"});
     return minimum_gpus_of(c.pools, role, c.minimum(role), c.gpus(role).value_or(Gpus{1}));
 }

@@ -17,7 +17,7 @@ TEST_CASE("decision log: skips stored history, then logs every change once") {
     app::DecisionLines lines;
     const auto logged = [&] {
         std::string text;
-        for (const auto& line : lines.update(records)) text.append(line.text).append("\n");
+        for (const auto& line : lines.update(Mode::disagg, records)) text.append(line.text).append("\n");
         return text;
     };
     CHECK(logged().empty());
@@ -34,4 +34,14 @@ TEST_CASE("decision log: skips stored history, then logs every change once") {
     records.clear();
     add(DecisionState::published, R"({"prefill": {"ready": 2}})");
     CHECK(logged() == "decision 0: prefill 2 -> 1, decode 4\n");
+}
+
+TEST_CASE("decision log: only an aggregated model leaves out its role") {
+    std::vector<decision::DecisionRecord> records(1);
+    records[0].decision_id = 0;
+    records[0].decode = Replicas{2};
+    records[0].why_json = R"({"decode": {"ready": 4}, "remove_workers": {"decode": ["7", "8"]}})";
+    const auto logged = [&](Mode mode) { return app::DecisionLines{}.update(mode, records).at(0).text; };
+    CHECK(logged(Mode::agg) == "decision 0: replicas 4 -> 2; remove workers 7 8");
+    CHECK(logged(Mode::decode) == "decision 0: decode 4 -> 2; remove decode 7 8");
 }
