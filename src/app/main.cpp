@@ -46,35 +46,33 @@ int main(int argc, char** argv) {
     app.require_subcommand(1);
     app.footer(
         "Examples:\n"
-        "  dynaplan estimate http://prometheus:9090    see what it would save\n"
-        "  dynaplan config check planner.yaml          validate a configuration\n"
-        "  dynaplan serve --config planner.yaml        run the planner\n"
-        "  dynaplan decisions watch --exec ./scale.sh  apply its decisions\n"
-        "  dynaplan status                             see all models\n"
-        "  dynaplan pause                              stop all scaling\n"
         "  dynaplan control --explain                  see why it is or is not scaling\n"
-        "  dynaplan report journal                     view a run in a browser\n"
-        "  dynaplan simulate requests.csv              compare policies on your traffic\n"
+        "  dynaplan estimate http://prometheus:9090    see what it would save\n"
+        "  dynaplan serve --config planner.yaml        run the planner\n"
         "\n"
         "Run 'dynaplan help COMMAND' for details. Options without a command are passed to serve.");
-    add_estimate_command(app, exit_code);
-    add_serve_command(app, exit_code);
-    add_config_command(app, exit_code, preflight);
     add_status_command(app, exit_code);
-    add_pause_commands(app, exit_code);
-    add_forget_command(app, exit_code);
     add_usage_command(app, exit_code);
-    add_control_command(app, exit_code);
     add_decisions_command(app, exit_code);
+    add_pause_commands(app, exit_code);
+    add_control_command(app, exit_code);
+    group_new_commands(app, "Everyday commands");
+    add_estimate_command(app, exit_code);
+    add_config_command(app, exit_code, preflight);
+    add_serve_command(app, exit_code);
+    group_new_commands(app, "Setup commands");
     add_report_command(app, exit_code);
     add_replay_command(app, exit_code);
     add_simulate_command(app, exit_code);
     add_forecast_command(app, exit_code);
     add_profile_command(app, exit_code);
+    group_new_commands(app, "Analysis commands");
+    add_forget_command(app, exit_code);
     add_record_command(app, exit_code);
     add_publish_command(app, exit_code);
     add_step_command(app, exit_code);
     add_help_command(app, exit_code);
+    group_new_commands(app, "Other commands");
     accept_duration_units(app);
     try {
         std::vector<std::string> words = with_default_command({argv + std::min(argc, 1), argv + argc});

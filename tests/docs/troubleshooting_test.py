@@ -67,7 +67,7 @@ class Troubleshooting(unittest.TestCase):
     def test_each_exit_code_that_a_command_names(self) -> None:
         def help_of(*words: str) -> str:
             return subprocess.run([DYNAPLAN, *words, "--help"], capture_output=True, text=True, check=True).stdout
-        commands = re.findall(r"^  (\w+) ", help_of().split("Subcommands:")[1], re.M)
+        commands = re.findall(r"^  (\w+) ", help_of().split("Everyday commands:")[1], re.M)
         self.assertGreater(len(commands), 8)
         codes = set()
         for command in commands:

@@ -91,7 +91,7 @@ class DynamoConfig(LiveCase):
         for words in ("", "-m dynamo.planner", "dynamo.planner", "serve -m dynamo.planner", "-m planner_sla"):
             with self.subTest(words):
                 self.assertEqual(self.serve(*words.split(), "--config", json.dumps(LOCAL)).stop(), 0)
-        self.assertIn("Subcommands", self.command("--help").stdout)
+        self.assertIn("Everyday commands", self.command("--help").stdout)
         self.command("--version")
         self.command(code=2)
         self.command("--no-such-flag", code=2)

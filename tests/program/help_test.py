@@ -31,10 +31,15 @@ def help_of(command: str, flag: str = "--help") -> str:
     return run(*command.split(), flag).stdout
 
 
+def groups(parent: str = "") -> dict[str, list[str]]:
+    """The commands directly below this one, by the title that lists them."""
+    sections = re.findall(r"^(.*commands):\n((?:  .*\n)+)", help_of(parent), re.M)
+    return {title: re.findall(r"^  (\w+)", entries, re.M) for title, entries in sections}
+
+
 def commands(parent: str = "") -> list[str]:
     """The command and all commands below it."""
-    section = help_of(parent).partition("Subcommands:\n")[2].partition("\n\n")[0]
-    return [parent] + [found for name in re.findall(r"^  (\w+)", section, re.M) for found in commands(f"{parent} {name}".strip())]
+    return [parent] + [found for names in groups(parent).values() for name in names for found in commands(f"{parent} {name}".strip())]
 
 
 class Case(unittest.TestCase):
@@ -49,6 +54,11 @@ class Help(Case):
                 self.assertLessEqual(len(help_of(command).splitlines()), 42)
                 self.assertEqual([line for line in help_of(command, "--help-all").splitlines()
                                   if len(line) > 100 and not line.startswith("Manual:")], [])
+
+    def test_the_everyday_commands_come_first_and_each_command_has_a_group(self) -> None:
+        self.assertEqual(list(groups()), ["Everyday commands", "Setup commands", "Analysis commands", "Other commands"])
+        self.assertEqual(groups()["Everyday commands"], ["status", "usage", "decisions", "pause", "resume", "control"])
+        self.assertEqual(list(groups("decisions")), ["Subcommands"])
 
     def test_help_all_adds_only_advanced_and_legacy_options(self) -> None:
         for command in commands():
@@ -89,7 +99,7 @@ class Help(Case):
 
     def test_reference_lists_every_command_and_exit_code(self) -> None:
         page = (ROOT / "docs/reference/cli.md").read_text()
-        self.assertCountEqual(re.findall(r"^\| `([a-z ]+)` \|", page, re.M), [c for c in commands() if commands(c) == [c]])
+        self.assertEqual(re.findall(r"^\| `([a-z ]+)` \|", page, re.M), [c for c in commands() if commands(c) == [c]])
         lines = re.findall(r"Exit codes:[^.]*", "".join(map(help_of, commands())))
         self.assertCountEqual(re.findall(r"^\| (\d+) \|", page, re.M), set(re.findall(r"\d+", " ".join(lines))))
 

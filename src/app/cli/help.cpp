@@ -134,6 +134,12 @@ void set_up_help(CLI::App& program) {
     program.set_help_all_flag("--help-all", "Show all options, including advanced and legacy ones");
 }
 
+void group_new_commands(CLI::App& program, const char* title) {
+    // A new command has the group of its parent.
+    const auto is_new = [&program](CLI::App* command) { return command->get_group() == program.get_group(); };
+    for (CLI::App* command : program.get_subcommands(is_new)) command->group(title);
+}
+
 void add_help_command(CLI::App& program, int& exit_code) {
     CLI::App* help = program.add_subcommand("help", "Show help for a command");
     const auto names = std::make_shared<std::vector<std::string>>();
