@@ -47,9 +47,8 @@ std::vector<AppField> deployment_rows() {
         row<&C::deployment, &D::global_planner_namespace>("", "global_planner_namespace", {},
                                                           "Namespace of the global planner, for environment "
                                                           "global-planner."),
-        row<&C::price, &PriceConfig::replica>(
-            "", "price", {.minimum = 0, .maximum = highest_price},
-            "Price of one replica for an hour, unless its pool has one. A reload applies it."),
+        row<&C::price, &PriceConfig::replica>("", "price", {.minimum = 0, .maximum = highest_price},
+                                              "Price of one replica for an hour, unless its pool has one."),
         row<&C::price, &PriceConfig::prefill>("", "prefill_price", {.minimum = 0, .maximum = highest_price},
                                               "Overrides price for prefill replicas."),
         row<&C::price, &PriceConfig::prepaid>(
@@ -57,8 +56,7 @@ std::vector<AppField> deployment_rows() {
         row<&C::price, &PriceConfig::baseline>(
             "", "baseline", {},
             "The fleet that the saving is against, such as `fixed 8` or `hpa 70% window 10m min 2`. null: "
-            "the "
-            "one that ran before, or else the smallest fixed fleet. A reload applies it."),
+            "the one that ran before, or else the smallest fixed fleet."),
         row<&C::gpu_type>("", "gpu_type", {},
                           "Type of the GPUs, for gpu_budgets. null: as the pods select or claim it."),
         row<&C::prefill_gpu_type>("", "prefill_gpu_type", {}, "Overrides gpu_type for prefill replicas."),
@@ -421,8 +419,7 @@ std::span<const ListField> list_fields() {
          .help = "Sets of like replicas, each with its own price and workload.",
          .is_pools = true},
         {.path = "schedules",
-         .help = "Time ranges with a minimum or an expected load. Reloaded on SIGHUP. See "
-                 "docs/guides/schedules.md.",
+         .help = "Time ranges with a minimum or an expected load. See docs/guides/schedules.md.",
          .schedules = &list_at<&C::schedules>},
         {.path = "discovery.workers",
          .help = "Workers for discovery.backend static; all others are ignored. Each entry is a worker_id or "

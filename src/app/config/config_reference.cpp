@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -82,6 +83,35 @@ std::string default_text(const Row& row) {
     return ours == theirs ? ours : ours + " (" + theirs + ")";
 }
 
+std::string row_cells(const Row& row) {
+    const bool list = row.list != nullptr;
+    return (list ? list_kind(*row.list) : values_text(*row.info())) + " | " + default_text(row) + " | " +
+           cell(list ? row.list->help : row.info()->help) + " |\n";
+}
+
+// The settings that most users need, which it removes from `rows`.
+std::string take_common_table(std::vector<Row>& rows) {
+    constexpr std::array<std::pair<const char*, const char*>, 10> annotation_of{
+        {{"ttft", "dynaplan/ttft"},
+         {"itl", "dynaplan/itl"},
+         {"min_endpoint", "dynaplan/min_replicas"},
+         {"max_endpoint", "dynaplan/max_replicas"},
+         {"slo_attainment", "dynaplan/slo_attainment"},
+         {"price", "dynaplan/price"},
+         {"advisory", "dynaplan/advisory"},
+         {"max_gpu_budget", nullptr},
+         {"mode", nullptr},
+         {"scrape.targets", nullptr}}};
+    std::string out = "| Field | Annotation | Values | Default | Description |\n|---|---|---|---|---|\n";
+    for (const auto& [name, annotation] : annotation_of) {
+        const auto row = std::ranges::find(rows, std::string{name}, &Row::path);
+        out += "| " + names_text(*row) + " | " + (annotation != nullptr ? code(annotation) : "") + " | " +
+               row_cells(*row);
+        rows.erase(row);
+    }
+    return out;
+}
+
 // The table of the named fields, in that order, which it removes from `rows`. A name that ends in a dot
 // stands for the remaining fields of that section, and an empty name for all remaining fields.
 std::string take_table(std::vector<Row>& rows, const std::vector<std::string>& names) {
@@ -91,11 +121,7 @@ std::string take_table(std::vector<Row>& rows, const std::vector<std::string>& n
             return name.empty() || name.ends_with('.') ? row.path().starts_with(name) : row.path() == name;
         };
         for (const Row& row : rows) {
-            if (!named(row)) continue;
-            const bool list = row.list != nullptr;
-            out += "| " + names_text(row) + " | " + (list ? list_kind(*row.list) : values_text(*row.info())) +
-                   " | " + default_text(row) + " | " + cell(list ? row.list->help : row.info()->help) +
-                   " |\n";
+            if (named(row)) out += "| " + names_text(row) + " | " + row_cells(row);
         }
         std::erase_if(rows, named);
     }
@@ -115,8 +141,8 @@ std::string entry_table(std::string_view list) {
 
 std::string annotation_table() {
     std::string out =
-        "The settings of a [labelled workload](../guides/teams.md).\n\n| Annotation | Description "
-        "|\n|---|---|\n";
+        "The settings of a [labelled workload](../guides/teams.md). A change applies within seconds.\n\n"
+        "| Annotation | Description |\n|---|---|\n";
     for (const AnnotationRow& row : annotation_rows())
         out += "| " + code(row.name) + " | " + cell(row.help) + " |\n";
     return out;
@@ -143,6 +169,7 @@ std::string later_table() {
 
 }  // namespace
 
+// The first chapter stands above the text of docs/reference/configuration.md.
 // The chapters from "Fields of Dynamo's planner" on are the page docs/reference/configuration-dynamo.md.
 std::string config_reference() {
     std::vector<Row> rows = all_rows();
@@ -159,26 +186,13 @@ std::string config_reference() {
     const auto chapter = [&out](std::string_view title, const std::string& table) {
         out += "## " + std::string{title} + "\n\n" + table + "\n";
     };
-    chapter("Common settings", take_table(rows, {"mode",
-                                                 "ttft",
-                                                 "itl",
-                                                 "slo_attainment",
-                                                 "max_gpu_budget",
-                                                 "min_endpoint",
-                                                 "max_endpoint",
-                                                 "prefill_engine_num_gpu",
-                                                 "decode_engine_num_gpu",
-                                                 "startup_time_s",
-                                                 "advisory",
-                                                 "measure_only",
-                                                 "environment",
-                                                 "scrape.targets",
-                                                 "bus.endpoints",
-                                                 "pools",
-                                                 "capabilities.decode.max_num_seqs",
-                                                 "capabilities.decode.max_num_batched_tokens",
-                                                 "kubernetes.decode_workload",
-                                                 "kubernetes.pod_deletion_cost"}));
+    chapter("Common settings", take_common_table(rows));
+    chapter(
+        "Replicas and their workloads",
+        take_table(rows, {"prefill_engine_num_gpu", "decode_engine_num_gpu", "startup_time_s", "measure_only",
+                          "environment", "bus.endpoints", "pools", "capabilities.decode.max_num_seqs",
+                          "capabilities.decode.max_num_batched_tokens", "kubernetes.decode_workload",
+                          "kubernetes.pod_deletion_cost"}));
     std::vector<std::string> scaling{"gpu_type", "prefill_gpu_type"};
     for (const Field& f : planner_fields()) {
         if (f.section.empty()) scaling.push_back(f.path());

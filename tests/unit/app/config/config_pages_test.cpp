@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/cli/command_config.hpp"
+#include "app/config/annotations.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/config/config_table.hpp"
 #include "config_test_files.hpp"
@@ -34,6 +35,12 @@ void check_page(const std::string& name, const std::string& wanted) {
     const bool fresh = text_of_file(file) == wanted;
     INFO(stale(name));
     CHECK(fresh);
+}
+
+void check_first_section(const std::string& name, const std::string& section) {
+    std::string page = text_of_file(DYNAPLAN_SOURCE_ROOT "/" + name);
+    const auto begin = page.find("\n## ") + 1;
+    check_page(name, page.replace(begin, page.find("\n## ", begin) - begin, section));
 }
 
 // A small judge of the schema's own words, enough for those that it uses.
@@ -95,7 +102,9 @@ TEST_CASE("pages: the reference parts of both configuration pages are what the t
         REQUIRE(at != std::string::npos);
         check_page(name, page.substr(0, at + marker.size()) + part);
     };
-    check_part("docs/reference/configuration.md", "\n" + reference.substr(0, second));
+    const auto rest = reference.find("\n## ");
+    check_first_section("docs/reference/configuration.md", reference.substr(0, rest));
+    check_part("docs/reference/configuration.md", reference.substr(rest, second - rest));
     check_part("docs/reference/configuration-dynamo.md", reference.substr(second));
 }
 
@@ -108,6 +117,27 @@ TEST_CASE("pages: the reference names every environment variable") {
     }
 }
 
+TEST_CASE("pages: the reference begins with ten settings, and names their annotations") {
+    const std::string page = config_reference();
+    const std::string first = page.substr(0, page.find("\n## "));
+    const auto count = [&first](const std::string& pattern) {
+        const std::regex wanted{pattern};
+        return std::distance(std::sregex_iterator{first.begin(), first.end(), wanted},
+                             std::sregex_iterator{});
+    };
+    CHECK(count("\n\\| `") == 10);
+    CHECK(count("`max_endpoint`[^|]*\\| `dynaplan/max_replicas` ") == 1);
+    std::ptrdiff_t known = 0;
+    for (const AnnotationRow& row : annotation_rows()) known += count('`' + row.name + '`');
+    CHECK(known == count("`dynaplan/"));
+}
+
+TEST_CASE("pages: no annotation needs a reload") {
+    const std::regex reload{"reload|SIGHUP", std::regex::icase};
+    for (const AnnotationRow& row : annotation_rows())
+        CHECK_FALSE_MESSAGE(std::regex_search(row.help, reload), row.name);
+}
+
 TEST_CASE("pages: the settings of the vLLM guide come first, and the classic switches last") {
     const std::string page = config_reference();
     const auto row_of = [&page](const std::string& name) { return page.find("\n| `" + name + "`"); };
@@ -116,7 +146,7 @@ TEST_CASE("pages: the settings of the vLLM guide come first, and the classic swi
           "capabilities.decode.max_num_batched_tokens", "scrape.targets", "kubernetes.decode_workload",
           "kubernetes.pod_deletion_cost"}) {
         CAPTURE(name);
-        CHECK(row_of(name) < page.find("\n## "));
+        CHECK(row_of(name) < page.find("\n## Scaling and forecasts"));
     }
     const auto classic = page.find("## Rule switches of the classic policy");
     for (const Field& field : planner_fields()) {
