@@ -42,7 +42,7 @@ class Troubleshooting(unittest.TestCase):
         self.assertEqual({reason for reason in reasons if f"`{reason}`" not in remedies}, set())
 
     def test_each_quoted_message_is_one_that_the_program_prints(self) -> None:
-        code = re.sub(r'"\s+"', "", "".join(path.read_text() for path in (ROOT / "src/pure/wire/step").glob("*.cpp")))
+        code = re.sub(r'"\s+"', "", "".join(path.read_text() for path in (ROOT / "src/pure/explain").glob("*.cpp")))
         quotes = re.findall(r'"([^"]+)"', PAGE)
         self.assertGreater(len(quotes), 50)
         self.assertEqual([quote for quote in quotes if quote not in code], [])
