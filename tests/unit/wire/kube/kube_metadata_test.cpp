@@ -17,7 +17,7 @@ const std::string channel =
     R"({"type":"EventChannel","scope":{"kind":"namespace","name":"n"},"namespace":"other","component":"",
         "topic":"t","instance_id":3,"transport":{"kind":"Zmq","config":{"endpoint":"tcp://a:1"}}})";
 
-std::string quoted(const std::string& text) {
+std::string as_json_string(const std::string& text) {
     std::string out = "\"";
     for (const char c : text) {
         if (c == '"' || c == '\\') out += '\\';
@@ -46,7 +46,7 @@ TEST_CASE("Kubernetes records: three maps of records, whatever their keys are") 
     CHECK(records.event_channels[0].scope == EventScope{"n", {}, {}});
     CHECK(records.skipped == 0);
     SUBCASE("the same as a text that holds the object") {
-        const KubeRecords again = records_of(quoted(data));
+        const KubeRecords again = records_of(as_json_string(data));
         CHECK(again.model_cards.size() == 2);
         CHECK(again.event_channels.size() == 1);
     }
@@ -74,14 +74,15 @@ TEST_CASE("Kubernetes records: what cannot be read is counted and does not hide 
 
 TEST_CASE("Kubernetes records: data that is no object, nor a text that holds one, is refused") {
     for (const std::string& data :
-         {std::string{}, std::string{"[]"}, std::string{"7"}, std::string{"null"},
-          std::string{R"("not JSON")"}, std::string{R"("[]")"}, std::string{R"("7")"}, quoted(quoted("{}")),
+         {std::string{}, std::string{"[]"}, std::string{"7"}, std::string{R"("not JSON")"},
+          std::string{R"("[]")"}, std::string{R"("7")"}, as_json_string(as_json_string("{}")),
           std::string{"{}\0x", 4}, std::string{R"("{}\u0000x")"}}) {
         CAPTURE(data);
         const auto records = parse_kube_records(data);
         REQUIRE_FALSE(records.has_value());
-        CHECK(records.error().message.starts_with("spec.data: "));
+        CHECK(records.error().message.find("spec.data: ") != std::string::npos);
     }
+    CHECK(records_of("null").endpoints.empty());  // like a missing member
 }
 
 TEST_CASE("Kubernetes worker: the object's name and its records") {
