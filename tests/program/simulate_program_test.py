@@ -44,6 +44,13 @@ class SimulateProgram(unittest.TestCase):
         self.assertEqual(done.stdout, "")
         self.assertIn(says, done.stderr)
 
+    def test_engines_do_not_count_as_silent_between_slow_scrapes(self) -> None:
+        load = ("constant --rate 1.3 --minutes 60 --isl 2000 --osl 30 --pass-time 25,200,100,0.2 --seeds 1 --no-baselines --json "
+                "--set mode=agg --set ttft=2000 --set itl=200 --scrape-interval 15").split()
+        plain, patient = (json.loads(self.simulate(*load, *more).stdout) for more in ((), ("--set", "policy.engine_silent_s=30")))
+        self.assertEqual(plain["rows"], patient["rows"])
+        self.assertIn("policy.engine_silent_s is raised to 30 s, twice the scrape interval", plain["notes"])
+
     def test_policies_are_compared_on_a_trace_with_fleets_that_know_the_future(self) -> None:
         said = json.loads(self.simulate("requests.csv", "--policy", "slow=load_adjustment_interval=30", "--seeds", "2", "--json").stdout)
         self.assertEqual([row["name"] for row in said["rows"]],

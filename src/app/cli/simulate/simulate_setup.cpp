@@ -149,6 +149,14 @@ private:
         c.setup.planner = loaded.config.planner;
         if (std::exchange(c.setup.planner.advisory, false))
             add_once(remarks_.notes, "advisory is set, but the simulation applies the decisions");
+        // With less, engines count as silent between two scrapes, so `serve` refuses such a configuration.
+        const Seconds least_silence = 2.0 * request_.fleet.fleet.scrape_interval;
+        if (c.setup.planner.policy.engine_silent < least_silence) {
+            c.setup.planner.policy.engine_silent = least_silence;
+            add_once(remarks_.notes,
+                     fmt::format("policy.engine_silent_s is raised to {:g} s, twice the scrape interval",
+                                 least_silence.count()));
+        }
         for (const Role role : all_roles) {
             if (c.setup.planner.paused[role])
                 add_once(
