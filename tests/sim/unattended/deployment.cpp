@@ -118,6 +118,7 @@ Deployment Deployment::in_pool(const Pool& pool) const {
     Speed& s = d.speed[pool.config.role];
     s = {s.fixed_s * pool.slowness, s.request_s * pool.slowness, s.prompt_s * pool.slowness};
     d.startup_s = pool.startup_s;
+    d.slots = pool.slots.value_or(slots);
     return d;
 }
 
@@ -133,7 +134,9 @@ PlannerConfig Deployment::config() const {
     c.min_endpoint = min_replicas;
     c.max_endpoint = max_replicas;
     c.max_gpu_budget = gpu_budget;
-    for (const Pool& pool : pools) c.pools.push_back(pool.config);
+    for (const Pool& pool : pools) {
+        if (!pool.config.name.empty()) c.pools.push_back(pool.config);
+    }
     c.capabilities.decode.max_num_seqs = configured_slots;
     c.prefill_engine_num_gpu = c.decode_engine_num_gpu = 1;
     return c;

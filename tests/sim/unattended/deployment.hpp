@@ -65,6 +65,8 @@ struct Pool {
     bool dependable = true;  // the fleet begins in it
     std::vector<StockOut> stock_outs{};
     std::optional<PoolChange> change{};
+    std::optional<std::int64_t> initial{};  // replicas; empty: enough for the load
+    std::optional<double> slots{};          // empty: the deployment's
 };
 
 struct Deployment {
@@ -97,6 +99,8 @@ struct Deployment {
     bool tells_slots = true;                       // in the model card of each engine
     std::optional<std::int64_t> configured_slots;  // in the planner's `capabilities`
     bool equal_batches = false;                    // all engines run the mean batch, and their gauges show it
+    bool round_robin = false;  // an engine of a slow pool gets as many requests as any other
+    double patience_s = 60.0;  // of a client in a queue
 
     Shape shape = Shape::level;
     double peak_rate = 0.0;

@@ -10,7 +10,6 @@ namespace dynaplan::unattended {
 
 namespace {
 
-constexpr double patience_s = 60.0;        // of a client in an engine's queue
 constexpr double most_prompt_share = 0.8;  // of an aggregated engine's time
 constexpr double empty_batch = 0.01;       // a fluid never drains by itself
 constexpr double frozen_queue = 3.0;
@@ -40,9 +39,10 @@ Engines::Engines(const Deployment& deployment, const Pool& pool, std::vector<Eve
       out_{out},
       noise_{noise_of(deployment, pool.config)},
       startups_{noise_.fork(1)} {
-    if (!has_role(p_.mode, role_) || !pool.dependable) return;
+    if (!has_role(p_.mode, role_) || !pool.dependable || pool.initial == 0) return;
     target_ = std::clamp<std::int64_t>(std::llround(std::ceil(1.2 * p_.load(role_, 0.0))), p_.min_replicas,
                                        p_.max_replicas.value_or(INT64_MAX));
+    target_ = pool.initial.value_or(target_);
     while (ready() < target_) join();
     count_working();
     if (role_ == Role::decode) batch_ = p_.batch_at_rate(p_.rate(0.0) / working_);
@@ -69,7 +69,7 @@ Served Engines::serve(double arrivals, double limit) {
     const double most = room(p_.slots);
     s.started = std::min(queue_ + arrivals, most);
     queue_ += arrivals - s.started;
-    s.gave_up = std::max(0.0, queue_ - most * patience_s / step_s);
+    s.gave_up = std::max(0.0, queue_ - most * p_.patience_s / step_s);
     queue_ -= s.gave_up;
     limit_ = std::min(limit, p_.slots);
     if (working_ <= 0.0) return s;
@@ -268,15 +268,16 @@ void Engines::set_target(std::int64_t target, double now_s) {
     start_replicas(now_s);
 }
 
-void Engines::change(const PoolChange& later) {
-    Pool relative = pool_;
-    relative.slowness = later.slowness / pool_.slowness;
-    relative.startup_s = later.startup_s;
-    p_ = p_.in_pool(relative);
-    p_.slots = later.slots.value_or(p_.slots);
+void Engines::set_slowness(double slowness) {
+    p_ = p_.in_pool({pool_.config, slowness / pool_.slowness, pool_.startup_s});
     speed_ = p_.speed[role_];
-    pool_.slowness = later.slowness;
-    pool_.startup_s = later.startup_s;
+    pool_.slowness = slowness;
+}
+
+void Engines::change(const PoolChange& later) {
+    set_slowness(later.slowness);
+    set_startup(later.startup_s);
+    p_.slots = later.slots.value_or(p_.slots);
     if (pool_.config.name.empty()) return;
     out_.emplace_back(ConfigChanged{{{"pools." + pool_.config.name + ".price", later.price}}});
 }
@@ -318,6 +319,11 @@ std::int64_t Engines::freeze(double share) {
     std::for_each_n(ready_.begin(), count, [](Engine& engine) { engine.frozen = true; });
     count_working();
     return count;
+}
+
+void Engines::freeze_all_but(std::int64_t oldest) {
+    for (Engine& engine : ready_) engine.frozen = oldest-- <= 0;
+    count_working();
 }
 
 void Engines::thaw() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -47,6 +48,10 @@ public:
 
     void set_queue(double requests) { queue_ = requests; }
     void set_target(std::int64_t target, double now_s);
+    void set_slowness(double);
+    void set_startup(double seconds) { pool_.startup_s = p_.startup_s = seconds; }
+    // From now on, the pool can have only so many replicas.
+    void set_stock(std::int64_t replicas) { pool_.stock_outs = {{0.0, HUGE_VAL, replicas}}; }
     // Starts and stops replicas, and reports the inventory. The newest replicas go first.
     void reconcile(double now_s);
     void announce() const;
@@ -54,6 +59,8 @@ public:
     // These take the oldest replicas, and at least one. They return how many.
     std::int64_t lose(double share);
     std::int64_t freeze(double share);
+
+    void freeze_all_but(std::int64_t oldest);
     void thaw();
     void begin_rolling_update(double share);
 
@@ -61,9 +68,11 @@ public:
     [[nodiscard]] std::int64_t ready() const { return std::ssize(ready_); }
     [[nodiscard]] std::int64_t target() const { return target_; }
     [[nodiscard]] std::int64_t held() const { return ready() + std::ssize(starting_); }
+    [[nodiscard]] const std::string& id(std::size_t oldest) const { return ready_.at(oldest).id; }
     [[nodiscard]] const Pool& pool() const { return pool_; }
     [[nodiscard]] double replica_rps() const { return p_.capacity(role_); }
-    [[nodiscard]] double speed() const { return working_ / pool_.slowness; }
+    // The router sends each pool requests in this proportion.
+    [[nodiscard]] double weight() const { return p_.round_robin ? working_ : working_ / pool_.slowness; }
     [[nodiscard]] double working() const { return working_; }
     [[nodiscard]] double queue() const { return queue_; }
     [[nodiscard]] double running() const { return batch_ * working_; }

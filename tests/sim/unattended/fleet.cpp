@@ -57,14 +57,16 @@ Fleet::Fleet(const Deployment& deployment, std::vector<Disturbance>& disturbance
       engines_{{deployment, Role::prefill, events_}, {deployment, Role::decode, events_}},
       arrivals_{sim::Random{deployment.seed}.fork(4)},
       chance_{sim::Random{deployment.seed}.fork(5)},
-      wander_{sim::Random{deployment.seed}.fork(6)} {}
+      wander_{sim::Random{deployment.seed}.fork(6)} {
+    events_.clear();  // the first step announces the engines
+}
 
 void Fleet::run_until(TimePoint until, std::vector<Event>& out) {
     while (at_seconds(next_s_) <= until) {
         now_s_ = std::exchange(next_s_, next_s_ + step_s);
-        events_.clear();
         step();
         for (EventBody& body : events_) out.push_back({at_seconds(now_s_), std::move(body)});
+        events_.clear();
     }
 }
 
@@ -81,8 +83,10 @@ const Engines& Fleet::engines(const PoolConfig& pool) const {
 
 PoolCounts Fleet::pool_targets() const {
     PoolCounts counts;
-    for (const Pool& pool : p_.pools)
+    for (const Pool& pool : p_.pools) {
+        if (pool.config.name.empty()) continue;
         counts.push_back({pool.config.name, Replicas{engines(pool.config).target()}});
+    }
     return counts;
 }
 
@@ -194,7 +198,7 @@ double Fleet::admit() {
     }
     if (std::ranges::any_of(roles_in(p_.mode), [&](Role role) { return engines_[role].working() <= 0.0; })) {
         room = 0.0;
-        queue_s = queue_without_engines_s;
+        queue_s = std::min(queue_without_engines_s, p_.patience_s);
     }
     if (active(Kind::stalled_gateway) != nullptr) {
         room = 0.0;

@@ -38,6 +38,8 @@ public:
 
     void hold(const BatchRequests& requests) { engines_.decode.hold(requests); }
     [[nodiscard]] const RoleEngines& engines(Role role) const { return engines_[role]; }
+    // The planner hears of a change in the next step.
+    [[nodiscard]] RoleEngines& engines(Role role) { return engines_[role]; }
     [[nodiscard]] const Requests& last_step() const { return requests_; }
     // Requests that wait at the gateway or in an engine's queue.
     [[nodiscard]] double waiting() const {

@@ -18,11 +18,11 @@ double RoleEngines::room(double batch) const {
 }
 
 Served RoleEngines::serve(double arrivals, double limit, LatencyHistogram& itl, bool health_check) {
-    const double speed = sum<double>(&Engines::speed);
+    const double weight = sum<double>(&Engines::weight);
     const double queued = queue();
     Served all;
     for (Engines& pool : pools_) {
-        const double share = speed > 0.0 ? pool.speed() / speed : 1.0 / static_cast<double>(pools_.size());
+        const double share = weight > 0.0 ? pool.weight() / weight : 1.0 / static_cast<double>(pools_.size());
         pool.set_queue(share * queued);
         Served s = pool.serve(share * arrivals, limit);
         pool.scrape(s, itl, health_check);

@@ -1,5 +1,5 @@
-// The pools of one role behind a router that keeps the batches of all engines equal. Without pools there is
-// one.
+// The pools of one role behind a router that keeps the batches of all engines equal, or takes turns. Without
+// pools there is one.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +39,7 @@ public:
     [[nodiscard]] double queue() const { return sum<double>(&Engines::queue); }
     [[nodiscard]] double running() const { return sum<double>(&Engines::running); }
     [[nodiscard]] const std::deque<Engines>& pools() const { return pools_; }
+    [[nodiscard]] Engines& pool(std::size_t index) { return pools_.at(index); }
 
 private:
     template <class T, class Get>
