@@ -20,6 +20,7 @@ foreach loops : [['default preset', '*/default_preset_*', '*never start*,*a cras
     test(loops[0] + ', sample', loops_test, args: ['--source-file=' + loops[1], '--test-case=' + loops[2]], suite: 'sim', timeout: 120)
   endif
 endforeach
+subdir('rules')
 test('scraped vLLM', loops_test, args: '--source-file=*/scraped_vllm_test.cpp', suite: 'sim', timeout: 300)
 test('capacity and SGLang', loops_test, args: '--source-file=*/capacity_test.cpp,*/scraped_sglang_test.cpp', suite: 'sim', timeout: 300)
 test('make_recording', loops_test, args: '--source-file=*/recording_test.cpp', suite: 'sim', depends: make_recording,

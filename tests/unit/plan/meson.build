@@ -9,11 +9,7 @@ plan_test_units = custom_target(command: unify, output: units.format('plan_test'
 plan_test = executable('plan_test', plan_test_units, dependencies: [plan_dep, test_dep])
 test('plan', plan_test, suite: 'unit')
 pools_test_units = custom_target(command: unify, output: units.format('pools_test').split(),
-  input: files('pipeline/breach_test.cpp', 'pipeline/last_load_test.cpp', 'pipeline/obstacles_test.cpp', 'pipeline/pool_changes_test.cpp',
-    'pipeline/measured_load_test.cpp',
-    'pipeline/pools_test.cpp', 'pipeline/request_cost_test.cpp', 'pipeline/safety_test.cpp', 'planner_state_test.cpp'))
+  input: files('pipeline/breach_test.cpp', 'pipeline/measured_load_test.cpp', 'pipeline/request_cost_test.cpp', 'pipeline/safety_test.cpp',
+    'planner_state_test.cpp'))
 pools_test = executable('pools_test', pools_test_units, include_directories: include_directories('../..'), dependencies: [plan_dep, test_dep])
-test('plan pools', pools_test, args: '--source-file-exclude=*pool_changes*', suite: 'unit', timeout: 300)
-test('plan pool changes', pools_test, args: '--source-file=*pool_changes*', suite: 'unit', timeout: 300)
-test('plan pool changes, many seeds', pools_test, args: '--source-file=*pool_changes*',
-  env: {'POOL_CHANGE_SEEDS': get_option('b_sanitize') == 'none' ? '1000' : '20'}, suite: ['sim', 'long', 'long-models'], timeout: 7200)
+test('plan pools', pools_test, suite: 'unit', timeout: 300)

@@ -1,4 +1,4 @@
-// The safety limits, alone and in a closed loop.
+// The safety limits alone. tests/sim/rules has them in a closed loop.
 #include <array>
 #include <cmath>
 #include <cstdint>
@@ -6,7 +6,6 @@
 #include <doctest/doctest.h>
 
 #include "plan/pipeline/decide/safety.hpp"
-#include "pooled_fleet.hpp"
 
 namespace dynaplan::plan::testing {
 namespace {
@@ -93,47 +92,6 @@ TEST_CASE("safety: beyond the bound, each step must have raised the work served"
         [](std::int64_t ready, int) { return std::min(10.0 * static_cast<double>(ready), 400.0); });
     CHECK(limited >= 40);
     CHECK(limited <= 104);
-}
-
-TEST_CASE("safety: a restarting replica with a low index costs no serving replica") {
-    const TestPool spot{{"spot", Role::decode, 2.0}, 1.0, 5};
-    const TestPool on_demand{{"on-demand", Role::decode, 7.0}};
-    for (const auto& pools : {std::vector{spot, on_demand}, std::vector<TestPool>{{{}, 1.0, 5}}}) {
-        for (const double load : {2.5, 3.7}) {
-            PooledFleet fleet{pools, {{"scale_down_window_s", 20.0}}};
-            fleet.run(1200);
-            fleet.load = load;
-            fleet.pools[0].down = 1;
-            std::int64_t fewest = INT64_MAX;
-            for (int t = 0; t < 900; t += PooledFleet::step_s) {
-                fleet.run(PooledFleet::step_s);
-                fewest = std::min(fewest, fleet.ready(0) + (pools.size() > 1 ? fleet.ready(1) : 0));
-            }
-            INFO(pools.size(), " pools, load ", load);
-            CHECK(static_cast<double>(fewest) >= load);
-        }
-    }
-}
-
-TEST_CASE("safety: a far higher capacity does not shorten a configured scale-down window") {
-    PooledFleet fleet{{{{}, 1.0, 20}}, {{"scale_down_window_s", 1200.0}, {"itl", 13.0}}};
-    fleet.load = 2.0;
-    fleet.run(300);
-    fleet.feed(ConfigChanged{{{"itl", 50.0}}});
-    fleet.run(840);
-    CHECK(fleet.ready(0) == 20);
-    fleet.run(900);
-    CHECK(fleet.ready(0) <= 4);
-}
-
-TEST_CASE("safety: a pool that was too slow is used when no other has stock") {
-    PooledFleet fleet{{{{"spot", Role::decode, 2.0}, 1.0, 5}, {{"on-demand", Role::decode, 5.0}, 6.0}}};
-    fleet.run(900);
-    REQUIRE(fleet.result(1).reason == PoolReason::too_slow);
-    fleet.pools[1].slowdown = 1.0;
-    fleet.pools[0].stock = 0;
-    fleet.run(900);
-    CHECK(fleet.run(900) > 0.95);
 }
 
 }  // namespace

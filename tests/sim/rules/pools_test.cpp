@@ -2,34 +2,31 @@
 #include <doctest/doctest.h>
 
 #include "plan/planner_state.hpp"
-#include "pooled_fleet.hpp"
+#include "steady_rig.hpp"
 
-namespace dynaplan::plan::testing {
+namespace dynaplan::unattended {
 namespace {
 
-TestPool priced(const char* name, double price, int initial = 0, double slowdown = 1.0) {
-    return {{name, Role::decode, price}, slowdown, initial};
-}
-
 // The load has settled in the cheap pool, and both speeds are known.
-PooledFleet on_cheap_pool(const std::vector<NamedValue>& settings = {}) {
-    PooledFleet fleet{{priced("cheap", 2.0), priced("dear", 7.0, 6)}, settings};
-    fleet.run(1200);
-    REQUIRE(fleet.ready(0) >= 5);
-    REQUIRE(fleet.ready(1) == 0);
-    return fleet;
-}
+struct OnCheapPool : SteadyRig {
+    explicit OnCheapPool(const Settings& settings = {})
+        : SteadyRig{{priced("cheap", 2.0), priced("dear", 7.0, 6)}, settings} {
+        run(1200);
+        REQUIRE(ready(0) >= 5);
+        REQUIRE(ready(1) == 0);
+    }
+};
 
 TEST_CASE("pools: the cheap pool is filled to its maximum, without a dip in capacity") {
     std::vector pools{priced("reserved", 2.0), priced("on-demand", 7.0, 6)};
     pools[0].config.max_replicas = 3;
-    PooledFleet fleet{pools};
+    SteadyRig fleet{pools};
     CHECK(fleet.run(1800) == 1.0);
     CHECK(fleet.ready(0) == 3);
     CHECK(fleet.ready(1) == 2);
     CHECK(fleet.result(0).reason == PoolReason::maximum);
     CHECK(fleet.result(1).reason == PoolReason::cheapest);
-    CHECK(fleet.result(0).startup.value().count() == doctest::Approx(65.0).epsilon(0.1));
+    CHECK(fleet.result(0).startup.value().count() == doctest::Approx(steady_startup_s).epsilon(0.1));
     CHECK(fleet.decided(Reason::pool_change));
     fleet.decisions.clear();
     fleet.run(7200);
@@ -37,8 +34,7 @@ TEST_CASE("pools: the cheap pool is filled to its maximum, without a dip in capa
 }
 
 TEST_CASE("pools: without prices, the order of the list is the preference") {
-    std::vector<TestPool> pools{{{"first"}, 1.5}, {{"second"}, 1.0, 6}, {{"third"}}};
-    PooledFleet fleet{pools};
+    SteadyRig fleet{{priced("first", {}, 0, 1.5), priced("second", {}, 6), priced("third", {})}};
     fleet.run(1800);
     CHECK(fleet.ready(0) >= 7);
     CHECK(fleet.ready(1) == 0);
@@ -49,14 +45,14 @@ TEST_CASE("pools: without prices, the order of the list is the preference") {
 TEST_CASE("pools: a slower type is used only if its measured capacity is cheaper") {
     for (const double price : {2.0, 5.0}) {
         CAPTURE(price);
-        PooledFleet fleet{{priced("small", price, 0, 1.7), priced("large", 7.0, 6)}};
+        SteadyRig fleet{{priced("small", price, 0, 1.7), priced("large", 7.0, 6)}};
         fleet.run(1200);
         CHECK(fleet.run(1200) == 1.0);
         CHECK(fleet.ready(price < 3.0 ? 1 : 0) == 0);
         const double rps = fleet.result(0).replica_rps.value();
-        CHECK(rps == doctest::Approx(PooledFleet::replica_rps(1.7)).epsilon(0.15));
+        CHECK(rps == doctest::Approx(fleet.pool(0).replica_rps()).epsilon(0.15));
         CHECK(fleet.result(1).replica_rps.value() ==
-              doctest::Approx(PooledFleet::replica_rps(1.0)).epsilon(0.15));
+              doctest::Approx(fleet.pool(1).replica_rps()).epsilon(0.15));
         CHECK(fleet.result(0).price_per_million_tokens.value() ==
               doctest::Approx(price / (rps * 700 * 3600e-6)).epsilon(0.02));
     }
@@ -65,7 +61,7 @@ TEST_CASE("pools: a slower type is used only if its measured capacity is cheaper
 TEST_CASE("pools: a few slow replicas are not worth holding the fast ones down") {
     std::vector pools{priced("slow", 1.0, 0, 2.5), priced("fast", 7.0, 12)};
     pools[0].config.max_replicas = 2;
-    PooledFleet fleet{pools};
+    SteadyRig fleet{pools};
     fleet.load = 10.0;
     fleet.run(1800);
     CHECK(fleet.result(0).replica_rps);
@@ -75,8 +71,9 @@ TEST_CASE("pools: a few slow replicas are not worth holding the fast ones down")
 TEST_CASE("pools: behind round robin, a fast replica counts only as much as a slow one") {
     std::vector pools{priced("fast", 1.0, 3), priced("slow", 3.0, 9, 1.6)};
     pools[0].config.max_replicas = 3;
-    PooledFleet fleet{pools};
-    fleet.round_robin = true;
+    Deployment deployment = steady_deployment(pools);
+    deployment.round_robin = true;
+    SteadyRig fleet{deployment, {}};
     fleet.load = 5.0;
     fleet.run(1800);
     CHECK(fleet.run(1800) == 1.0);
@@ -86,7 +83,7 @@ TEST_CASE("pools: behind round robin, a fast replica counts only as much as a sl
 TEST_CASE("pools: each pool has its own batch limit") {
     std::vector pools{priced("narrow", 6.0), priced("wide", 7.0, 6)};
     pools[0].slots = 16;
-    PooledFleet fleet{pools};
+    SteadyRig fleet{pools};
     fleet.load = 2.0;
     fleet.run(1800);
     CHECK(fleet.result(0).replica_rps.value() < 0.7 * fleet.result(1).replica_rps.value());
@@ -95,20 +92,20 @@ TEST_CASE("pools: each pool has its own batch limit") {
 
 TEST_CASE(
     "pools: replicas that do not come are ordered in the next pool, and the load returns without a dip") {
-    PooledFleet fleet = on_cheap_pool();
+    OnCheapPool fleet;
     SUBCASE("acknowledged at once") {}
-    SUBCASE("acknowledged when all are ready") { fleet.acknowledges_when_ready = true; }
+    SUBCASE("acknowledged when all are ready") { fleet.deployment.acknowledges_when_ready = true; }
     SUBCASE("restarted at each step") { fleet.restarts = true; }
-    fleet.pools[0].stock = 5;
+    fleet.pool(0).set_stock(5);
     fleet.load = 7.0;
     fleet.run(400);
     CHECK(fleet.run(3600) == 1.0);
     CHECK(fleet.decided(Reason::pool_fallback));
-    CHECK(fleet.pools[0].desired > 5);
+    CHECK(fleet.target(0) > 5);
     CHECK(fleet.result(0).reason == PoolReason::unavailable);
     CHECK(fleet.result(0).unavailable_since);
     CHECK(fleet.result(1).reason == PoolReason::fallback);
-    fleet.pools[0].stock = 100;
+    fleet.pool(0).set_stock(100);
     CHECK(fleet.run(300) == 1.0);
     CHECK(fleet.ready(1) == 0);
     CHECK(!fleet.result(0).unavailable_since);
@@ -116,15 +113,17 @@ TEST_CASE(
 }
 
 TEST_CASE("pools: lost or unschedulable replicas are ordered elsewhere at once") {
-    PooledFleet fleet = on_cheap_pool();
-    SUBCASE("lost") { fleet.pools[0].stock = 0; }
+    OnCheapPool fleet;
+    SUBCASE("lost") { fleet.pool(0).set_stock(0); }
     SUBCASE("unschedulable") {
-        fleet.pools[0].stock = static_cast<int>(fleet.ready(0));
-        fleet.pools[0].tells_unschedulable = true;
+        fleet.pool(0).set_stock(fleet.ready(0));
+        fleet.on_inventory = [&](InventoryRead& read) {
+            if (read.pool == "cheap") read.unschedulable = Replicas{fleet.target(0) - fleet.pool(0).held()};
+        };
         fleet.load = 6.0;
     }
     fleet.run(45);
-    CHECK(fleet.pools[1].desired > 0);
+    CHECK(fleet.target(1) > 0);
     fleet.run(150);
     CHECK(fleet.run(600) == 1.0);
 }
@@ -132,27 +131,27 @@ TEST_CASE("pools: lost or unschedulable replicas are ordered elsewhere at once")
 TEST_CASE("pools: a fallback is cancelled if the pods of the first pool come back before it") {
     std::vector pools{priced("cheap", 2.0), priced("dear", 7.0, 6)};
     pools[1].startup_s = 300;
-    PooledFleet fleet{pools};
+    SteadyRig fleet{pools};
     fleet.run(1200);
-    fleet.pools[0].stock = 2;
+    fleet.pool(0).set_stock(2);
     fleet.run(20);
-    REQUIRE(fleet.pools[1].desired > 0);
-    fleet.pools[0].stock = 100;
+    REQUIRE(fleet.target(1) > 0);
+    fleet.pool(0).set_stock(100);
     fleet.run(150);
-    CHECK(fleet.pools[1].desired == 0);
+    CHECK(fleet.target(1) == 0);
 }
 
 TEST_CASE("pools: the error budget bounds the load in a pool that keeps losing its replicas") {
     const auto attainment_and_spot = [](double target) {
-        PooledFleet fleet = on_cheap_pool({{"slo_attainment", target}});
+        OnCheapPool fleet{{{"slo_attainment", target}}};
         constexpr int rounds = 24;
         double met = 0.0;
         double spot = 0.0;
         for (int i = 0; i < rounds; ++i) {
             spot += static_cast<double>(fleet.ready(0)) / rounds;
-            fleet.pools[0].stock = 0;
+            fleet.pool(0).set_stock(0);
             met += fleet.run(300) / 6.0 / rounds;
-            fleet.pools[0].stock = 100;
+            fleet.pool(0).set_stock(100);
             met += fleet.run(1500) * 5.0 / 6.0 / rounds;
         }
         return std::pair{met, spot};
@@ -169,18 +168,18 @@ TEST_CASE("pools: a fallback is not given up for one tick when a slower pool ret
         for (const double price : {3.0, 3.5, 4.0, 5.0}) {
             CAPTURE(load);
             CAPTURE(price);
-            PooledFleet fleet{{priced("spot", 1.0, 0, 1.6), priced("on-demand", price, 3)}};
+            SteadyRig fleet{{priced("spot", 1.0, 0, 1.6), priced("on-demand", price, 3)}};
             fleet.load = load;
             fleet.run(1200);
-            fleet.pools[0].stock = 0;
+            fleet.pool(0).set_stock(0);
             fleet.run(200);
-            fleet.pools[0].stock = 100;
+            fleet.pool(0).set_stock(100);
             bool gave_up = false;
             for (int i = 0; i < 40; ++i) {
-                const int before = fleet.pools[1].desired;
-                fleet.run(PooledFleet::step_s);
-                CHECK(!(gave_up && fleet.pools[1].desired > before));
-                gave_up = fleet.pools[1].desired < before;
+                const std::int64_t before = fleet.target(1);
+                fleet.run(step_s);
+                CHECK(!(gave_up && fleet.target(1) > before));
+                gave_up = fleet.target(1) < before;
             }
         }
     }
@@ -190,7 +189,7 @@ TEST_CASE("pools: a quick pool covers a jump until the cheaper replicas are read
     std::vector pools{priced("quick", 8.0), priced("usual", 4.0, 5)};
     pools[0].startup_s = 10;
     pools[1].startup_s = 400;
-    PooledFleet fleet{pools, {{"startup_time_s", 400.0}}};
+    SteadyRig fleet{pools, {{"startup_time_s", 400.0}}};
     fleet.run(1200);
     REQUIRE(fleet.ready(0) == 0);
     fleet.load = 5.5;
@@ -203,7 +202,7 @@ TEST_CASE("pools: a quick pool covers a jump until the cheaper replicas are read
 TEST_CASE("pools: budgets hold during a move between replicas of different sizes") {
     std::vector pools{priced("big", 3.0, 0, 0.5), priced("small", 7.0, 5)};
     pools[0].config.gpus = 2;
-    PooledFleet fleet{pools, {{"max_gpu_budget", std::int64_t{8}}}};
+    SteadyRig fleet{pools, {{"max_gpu_budget", std::int64_t{8}}}};
     CHECK(fleet.run(2400) == 1.0);
     CHECK(fleet.ready(1) <= 1);
     fleet.load = 20.0;
@@ -214,11 +213,11 @@ TEST_CASE("pools: budgets hold during a move between replicas of different sizes
 
 TEST_CASE("pools: the power budget and the role's maximum bound the sum") {
     for (const bool power : {true, false}) {
-        const std::vector<NamedValue> by_power{{"enable_power_awareness", true},
-                                               {"total_gpu_power_limit", std::int64_t{5000}}};
-        PooledFleet fleet{{priced("a", 2.0), priced("b", 7.0, 5)},
-                          power ? by_power : std::vector<NamedValue>{{"max_endpoint", std::int64_t{7}}}};
-        fleet.watts = 700;
+        const Settings by_power{{"enable_power_awareness", true},
+                                {"total_gpu_power_limit", std::int64_t{5000}}};
+        SteadyRig fleet{{priced("a", 2.0), priced("b", 7.0, 5)},
+                        power ? by_power : Settings{{"max_endpoint", std::int64_t{7}}}};
+        fleet.on_inventory = [](InventoryRead& read) { read.watts = 700; };
         fleet.load = 12.0;
         fleet.run(1200);
         CHECK(fleet.most_gpus == 7);
@@ -228,7 +227,7 @@ TEST_CASE("pools: the power budget and the role's maximum bound the sum") {
 }
 
 TEST_CASE("pools: prices, minimums and maximums change at run time") {
-    PooledFleet fleet = on_cheap_pool();
+    OnCheapPool fleet;
     fleet.feed(ConfigChanged{{{"pools.dear.price", 1.95}}});
     fleet.run(600);
     CHECK(fleet.ready(1) == 0);  // the saving does not pay for the overlap
@@ -243,8 +242,8 @@ TEST_CASE("pools: prices, minimums and maximums change at run time") {
 }
 
 TEST_CASE("pools: a fleet goes to zero, and wakes in the pool that it has learned is cheapest") {
-    PooledFleet fleet{{priced("slow", 5.0, 0, 2.0), priced("fast", 7.0, 5)},
-                      {{"min_endpoint", std::int64_t{0}}}};
+    SteadyRig fleet{{priced("slow", 5.0, 0, 2.0), priced("fast", 7.0, 5)},
+                    {{"min_endpoint", std::int64_t{0}}}};
     fleet.run(1200);
     fleet.load = 0.0;
     fleet.run(3600);
@@ -252,21 +251,21 @@ TEST_CASE("pools: a fleet goes to zero, and wakes in the pool that it has learne
     fleet.load = 3.0;
     fleet.run(15);
     CHECK(fleet.decided(Reason::scale_from_zero));
-    CHECK(fleet.pools[0].desired == 0);
-    CHECK(fleet.pools[1].desired > 0);
+    CHECK(fleet.target(0) == 0);
+    CHECK(fleet.target(1) > 0);
 }
 
 TEST_CASE("pools: a schedule is met in the cheapest pool") {
-    PooledFleet fleet = on_cheap_pool();
-    fleet.feed(
-        ScheduleSet{{{"launch", at_seconds(fleet.t + 300), at_seconds(fleet.t + 900), {{}, Replicas{12}}}}});
+    OnCheapPool fleet;
+    fleet.feed(ScheduleSet{
+        {{"launch", at_seconds(fleet.now + 300), at_seconds(fleet.now + 900), {{}, Replicas{12}}}}});
     fleet.run(300);
     CHECK(fleet.ready(0) == 12);
     CHECK(fleet.ready(1) == 0);
 }
 
 TEST_CASE("pools: a pool that misses the ITL target when idle is not used, however cheap") {
-    PooledFleet fleet{{priced("tiny", 0.1, 0, 6.0), priced("large", 7.0, 6)}};
+    SteadyRig fleet{{priced("tiny", 0.1, 0, 6.0), priced("large", 7.0, 6)}};
     fleet.run(600);
     CHECK(fleet.run(2700) == 1.0);  // the next probe is an hour after the first
     CHECK(fleet.result(0).reason == PoolReason::too_slow);
@@ -274,10 +273,10 @@ TEST_CASE("pools: a pool that misses the ITL target when idle is not used, howev
 }
 
 TEST_CASE("pools: a dear pool is tried if the measured one is too slow, or fills the budget") {
-    for (const double slowdown : {6.0, 2.5}) {
-        CAPTURE(slowdown);
-        PooledFleet fleet{{priced("tiny", 0.1, 6, slowdown), priced("large", 7.0)},
-                          {{"max_gpu_budget", std::int64_t{7}}}};
+    for (const double slowness : {6.0, 2.5}) {
+        CAPTURE(slowness);
+        SteadyRig fleet{{priced("tiny", 0.1, 6, slowness), priced("large", 7.0)},
+                        {{"max_gpu_budget", std::int64_t{7}}}};
         fleet.run(1800);
         CHECK(fleet.run(1800) == 1.0);
         CHECK(fleet.most_gpus <= 7);
@@ -285,10 +284,11 @@ TEST_CASE("pools: a dear pool is tried if the measured one is too slow, or fills
 }
 
 TEST_CASE("pools: the budget counts the GPUs that the engines of each pool state") {
-    std::vector pools{priced("small", 1.0, 1), priced("large", 2.0, 1)};
+    // The engine of the tiny pool has the lowest id, so the role takes no size from the large one.
+    std::vector pools{priced("tiny", 1.0, 1), priced("large", 2.0, 1)};
     pools[0].config.max_replicas = 1;
-    PooledFleet fleet{pools, {{"max_gpu_budget", std::int64_t{20}}}};
-    EngineJoined large{Role::decode, {fleet.pools[1].ready[0], 0}, {}, "large"};
+    SteadyRig fleet{pools, {{"max_gpu_budget", std::int64_t{20}}}};
+    EngineJoined large{Role::decode, {fleet.pool(1).id(0), 0}, {}, "large"};
     large.capabilities.num_gpu = Gpus{8};
     fleet.feed(large);
     fleet.run(1200);
@@ -296,30 +296,33 @@ TEST_CASE("pools: the budget counts the GPUs that the engines of each pool state
 }
 
 TEST_CASE("pools: workers that have joined and are all silent keep their counts") {
-    PooledFleet fleet{{priced("cheap", 1.0, 2), priced("dear", 2.0, 1)}};
+    SteadyRig fleet{{priced("cheap", 1.0, 2), priced("dear", 2.0, 1)}};
     fleet.feed(DiscoveryChanged{true});
-    for (fleet.t = 5; fleet.t <= 30; fleet.t += 5) fleet.feed(TickDue{});
-    CHECK(fleet.pools[0].desired == 2);
-    CHECK(fleet.pools[1].desired == 1);
+    while (fleet.now < 30.0) {
+        fleet.now += step_s;
+        fleet.feed(TickDue{});
+    }
+    CHECK(fleet.target(0) == 2);
+    CHECK(fleet.target(1) == 1);
 }
 
 TEST_CASE("pools: with no stock anywhere, every pool is asked, and the order stays bounded") {
-    PooledFleet fleet = on_cheap_pool();
-    fleet.pools[0].stock = 2;
-    fleet.pools[1].stock = 0;
+    OnCheapPool fleet;
+    fleet.pool(0).set_stock(2);
+    fleet.pool(1).set_stock(0);
     fleet.run(7200);
     CHECK(fleet.most_gpus <= 24);
     CHECK(fleet.result(0).reason == PoolReason::unavailable);
     CHECK(fleet.result(1).reason == PoolReason::unavailable);
     CHECK(std::ranges::count(fleet.last.holds, Reason::pools_unavailable, &Hold::reason) == 1);
-    fleet.pools[1].stock = 100;
+    fleet.pool(1).set_stock(100);
     fleet.run(400);
     CHECK(fleet.run(600) == 1.0);
 }
 
 TEST_CASE("pools: a worker that two pools claim counts in the first") {
-    PooledFleet fleet = on_cheap_pool();
-    fleet.feed(EngineJoined{Role::decode, {fleet.pools[0].ready[0], 0}, {}, "dear"});
+    OnCheapPool fleet;
+    fleet.feed(EngineJoined{Role::decode, {fleet.pool(0).id(0), 0}, {}, "dear"});
     fleet.decisions.clear();
     fleet.run(600);
     CHECK(fleet.stages().in_two_pools == Replicas{1});
@@ -327,14 +330,26 @@ TEST_CASE("pools: a worker that two pools claim counts in the first") {
 }
 
 TEST_CASE("pools: the replicas of a removed pool are left alone, and count against the budget") {
-    PooledFleet fleet = on_cheap_pool();
+    OnCheapPool fleet;
     const std::int64_t left = fleet.ready(0);
-    const PlannerConfig config = PooledFleet::config_of({fleet.pools[1]}, {{"max_gpu_budget", left + 2}});
-    CarriedState carried = StoredState::carry_over(fleet.planner, config);
+    const PlannerConfig config =
+        config_with(steady_deployment({fleet.pool(1).pool()}), {{"max_gpu_budget", left + 2}});
+    plan::CarriedState carried = plan::StoredState::carry_over(fleet.planner, config);
     CHECK(carried.lost.back() == "pool cheap (replicas left running: " + std::to_string(left) + ")");
     fleet.planner = std::move(carried.planner);
-    fleet.planner.resume(at_seconds(fleet.t));
+    fleet.planner.resume(at_seconds(fleet.now));
     fleet.most_gpus = 0;
+    // The planner takes a worker without a pool for any replica that is ready and has not reported yet. Here
+    // a replica counts as ready only with its first report.
+    std::int64_t reports = 0;
+    fleet.on_report = [&](FpmArrived& report) {
+        reports += report.fpm.worker_id.starts_with("dear") ? 1 : 0;
+        return true;
+    };
+    fleet.on_inventory = [&](InventoryRead& read) {
+        if (read.pool == "dear")
+            read.ready = std::min(read.ready.value(), Replicas{std::exchange(reports, 0)});
+    };
     fleet.run(900);
     CHECK(fleet.stages().without_pool == Replicas{left});
     CHECK(fleet.result(0).replica_rps);
@@ -343,7 +358,7 @@ TEST_CASE("pools: the replicas of a removed pool are left alone, and count again
 }
 
 TEST_CASE("pools: a worker that reports after it has left the list is not a worker without a pool") {
-    PooledFleet fleet = on_cheap_pool();
+    OnCheapPool fleet;
     fleet.feed(DiscoveryChanged{true});
     FpmArrived report{Role::decode, {}};
     report.fpm.worker_id = "draining";
@@ -357,10 +372,10 @@ TEST_CASE("pools: a worker that reports after it has left the list is not a work
 
 TEST_CASE("pools: a planner that is saved and loaded at each step decides the same") {
     const auto decisions = [](bool restarts) {
-        PooledFleet fleet{{priced("small", 2.0, 0, 1.6), priced("large", 7.0, 6)}};
+        SteadyRig fleet{{priced("small", 2.0, 0, 1.6), priced("large", 7.0, 6)}};
         fleet.restarts = restarts;
         fleet.run(900);
-        fleet.pools[0].stock = 3;
+        fleet.pool(0).set_stock(3);
         fleet.run(600);
         return fleet.planner.save();
     };
@@ -368,4 +383,4 @@ TEST_CASE("pools: a planner that is saved and loaded at each step decides the sa
 }
 
 }  // namespace
-}  // namespace dynaplan::plan::testing
+}  // namespace dynaplan::unattended
