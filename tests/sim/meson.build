@@ -3,8 +3,7 @@ subdir('unattended')
 # One program for these files. Each test below selects some of them, so a new file needs a test too.
 loops_test_units = custom_target(command: unify, output: units.format('loops_test').split(),
   input: files('capacity_test.cpp', 'comeback_test.cpp', 'default_preset_faults_test.cpp', 'default_preset_test.cpp', 'field_test.cpp',
-    'pipeline_test.cpp', 'recording_test.cpp', 'rules/explanation_test.cpp', 'rules/memory_test.cpp', 'rules/rules_test.cpp',
-    'rules/trial_test.cpp', 'rules/windup_test.cpp', 'schedule_test.cpp', 'scraped_sglang_test.cpp', 'scraped_vllm_test.cpp',
+    'pipeline_test.cpp', 'recording_test.cpp', 'schedule_test.cpp', 'scraped_sglang_test.cpp', 'scraped_vllm_test.cpp',
     'shared_budget_test.cpp'))
 loops_test = executable('loops_test', loops_test_units, include_directories: include_directories('..'),
   cpp_args: '-DDYNAPLAN_SGLANG_PAGES="' + meson.current_source_dir() / 'sglang' + '"', dependencies: [trial_dep, engines_dep, explain_dep, budget_dep, test_dep])
@@ -13,8 +12,7 @@ sanitized = get_option('b_sanitize') != 'none'
 foreach loops : [['default preset', '*/default_preset_*', '*never start*,*a crash*,*changes hands*'],
                  ['pipeline', '*/pipeline_test.cpp,*/schedule_test.cpp', '*long passes*,*no queue*,*slots*,*hot engine*'],
                  ['comeback', '*/comeback_test.cpp', '*without an inventory*'],
-                 ['field', '*/field_test.cpp', '*equal replicas*,*90-second peak*'],
-                 ['rules', '*/rules/*', '*longer passes*,*decision_step_max*']]
+                 ['field', '*/field_test.cpp', '*equal replicas*,*90-second peak*']]
   test(loops[0], loops_test, args: '--source-file=' + loops[1], suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 600)
   if sanitized
     test(loops[0] + ', sample', loops_test, args: ['--source-file=' + loops[1], '--test-case=' + loops[2]], suite: 'sim', timeout: 120)

@@ -11,11 +11,11 @@
 #include <doctest/doctest.h>
 
 #include "explain/explanation.hpp"
-#include "fluid_fleet.hpp"
 #include "plan/pipeline/measure/scales.hpp"
+#include "sample.hpp"
 
 using namespace dynaplan;
-using namespace dynaplan::fluid;
+using namespace dynaplan::unattended;
 
 namespace {
 
@@ -29,24 +29,24 @@ double after(const std::string& text, std::string_view words) {
     return at == std::string::npos ? NAN : std::stod(text.substr(at + words.size()));
 }
 
-std::string text_of(const Fleet& fleet) {
-    return explain::explanation_of(Role::decode, fleet.last_report, at_seconds(fleet.now));
+std::string text_of(const Rig& fleet) {
+    return explain::explanation_of(Role::decode, fleet.last, at_seconds(fleet.now));
 }
 
-std::string conclusion_of(const Fleet& fleet) {
-    return explain::conclusion_of(Role::decode, fleet.last_report, {false, at_seconds(fleet.now)});
+std::string conclusion_of(const Rig& fleet) {
+    return explain::conclusion_of(Role::decode, fleet.last, {false, at_seconds(fleet.now)});
 }
 
-void each_tick(Fleet& fleet, double load, double seconds, const std::function<void()>& check) {
-    for (std::int64_t i = 0; i < std::llround(seconds / tick_s); ++i) {
-        fleet.serve(load, tick_s);
+void each_tick(SampleRig& fleet, double load, double seconds, const std::function<void()>& check) {
+    for (std::int64_t i = 0; i < std::llround(seconds / step_s); ++i) {
+        fleet.serve(load, step_s);
         INFO(fleet.sample, " at ", fleet.now, " s: ", text_of(fleet));
         check();
     }
 }
 
 // Steady load, an overload, a fall to an eighth, and steps up and down.
-void rise_and_fall(Fleet& fleet, const std::function<void()>& check) {
+void rise_and_fall(SampleRig& fleet, const std::function<void()>& check) {
     for (const double share : {0.6, 2.0, 0.25, 0.25, 0.5, 0.3, 0.6})
         each_tick(fleet, share * fleet.sample.size(), 300.0, check);
 }
@@ -62,7 +62,7 @@ TEST_CASE("explanations: the figures of a tick agree, or the text names their wi
     int equal_rates = 0;
     int named_windows = 0;
     for (const Sample& s : samples(40)) {
-        Fleet fleet{s};
+        SampleRig fleet{s};
         rise_and_fall(fleet, [&] {
             const std::string text = text_of(fleet);
             if (!says(text, "planned utilization")) return;
@@ -98,22 +98,22 @@ TEST_CASE("explanations: the figures of a tick agree, or the text names their wi
 TEST_CASE("explanations: every wait has an end, and no scale-down comes before its earliest time") {
     int timed_waits = 0;
     for (const Sample& s : samples(41, 4)) {
-        Fleet fleet{s};
-        fleet.acknowledges_when_ready = s.seed % 2 == 0;
+        SampleRig fleet{s};
+        fleet.deployment.acknowledges_when_ready = s.seed % 2 == 0;
         double earliest = 0.0;
         double capped_load = 0.0;
-        std::int64_t before = fleet.target;
+        std::int64_t before = fleet.target();
         rise_and_fall(fleet, [&] {
             // A known limit: after a capped step, a load that falls further can bring the next step forward.
-            const Stages& stages = fleet.ticks.back().stages;
+            const Stages& stages = fleet.stages();
             const double load = stages.demand.load.value_or(0.0);
-            if (fleet.target < before && load >= 0.9 * capped_load) CHECK(fleet.now + tick_s >= earliest);
+            if (fleet.target() < before && load >= 0.9 * capped_load) CHECK(fleet.now + step_s >= earliest);
             capped_load = stages.stabilize.reason == Reason::step_capped ? load : 0.0;
             const bool waits =
-                fleet.target == before && fleet.ticks.back().stages.recommend.replicas.count() != before;
-            before = fleet.target;
+                fleet.target() == before && fleet.stages().recommend.replicas.count() != before;
+            before = fleet.target();
             earliest = 0.0;
-            if (!waits && fleet.last_report.holds.empty()) return;
+            if (!waits && fleet.last.holds.empty()) return;
             for (const std::string& text : {conclusion_of(fleet), text_of(fleet)}) {
                 CHECK((says(text, " ends when ") || says(text, "will try more replicas again") ||
                        says(text, "the earliest scale-down is in about")));
@@ -128,15 +128,15 @@ TEST_CASE("explanations: every wait has an end, and no scale-down comes before i
 TEST_CASE("explanations: the detail of a scale-up shows something above its limit, or the forecast") {
     int breaches = 0;
     for (const Sample& s : samples(43)) {
-        Fleet fleet{s};
-        std::int64_t before = fleet.target;
+        SampleRig fleet{s};
+        std::int64_t before = fleet.target();
         rise_and_fall(fleet, [&] {
-            const RoleWhy why = fleet.last_report.why.role.decode.value_or(RoleWhy{});
-            const std::optional<EngineBreach> breach = fleet.ticks.back().stages.breach;
+            const RoleWhy why = fleet.last.why.role.decode.value_or(RoleWhy{});
+            const std::optional<EngineBreach> breach = fleet.stages().breach;
             if (breach) CHECK(breach->value > breach->limit);
             breaches += breach ? 1 : 0;
-            if (std::exchange(before, fleet.target) >= fleet.target) return;
-            const std::string detail = explain::change_detail(Role::decode, why, Replicas{fleet.target});
+            if (std::exchange(before, fleet.target()) >= fleet.target()) return;
+            const std::string detail = explain::change_detail(Role::decode, why, Replicas{fleet.target()});
             INFO(detail);
             CHECK((says(detail, "above the limit of") || says(detail, "forecast load") ||
                    says(detail, "queued") || says(detail, "extra replica")));

@@ -6,14 +6,12 @@
 
 #include <doctest/doctest.h>
 
-#include "fluid_fleet.hpp"
+#include "sample.hpp"
 
 using namespace dynaplan;
-using namespace dynaplan::fluid;
+using namespace dynaplan::unattended;
 
 namespace {
-
-constexpr double one_hour_s = 3600.0;
 
 Sample aggregated_sample(std::uint64_t seed, std::int64_t replicas) {
     Sample s{seed, replicas};
@@ -21,20 +19,21 @@ Sample aggregated_sample(std::uint64_t seed, std::int64_t replicas) {
     return s;
 }
 
-void reject_share(Fleet& fleet, double share) {
-    fleet.feed(UnservedObserved{Seconds{tick_s}, {std::nullopt, 0.0}, fleet.arrived * share / (1.0 - share)});
+void reject_share(Rig& fleet, double share) {
+    const double rejected = fleet.arrived() * share / (1.0 - share);
+    fleet.feed(UnservedObserved{Seconds{step_s}, {std::nullopt, 0.0}, rejected});
 }
 
-void report_late(Fleet& fleet, double share) {
-    const double ms = fleet.sample.config().ttft.count();
-    const double late = share * fleet.arrived;
-    const double in_time = fleet.arrived - late;
+void report_late(Rig& fleet, double share) {
+    const double ms = fleet.planner.config().ttft.count();
+    const double late = share * fleet.arrived();
+    const double in_time = fleet.arrived() - late;
     fleet.feed(LatencyObserved{
-        Seconds{tick_s},
+        Seconds{step_s},
         LatencyHistogram{{ms, HUGE_VAL}, {in_time, late}, ms * (0.1 * in_time + 2.0 * late)}});
 }
 
-double mean_target(const Fleet& fleet, double from) {
+double mean_target(const Rig& fleet, double from) {
     double sum = 0.0;
     double count = 0.0;
     for (const Rig::Tick& tick : fleet.ticks) {
@@ -44,7 +43,7 @@ double mean_target(const Fleet& fleet, double from) {
     return sum / count;
 }
 
-std::vector<double> trial_starts(const Fleet& fleet) {
+std::vector<double> trial_starts(const Rig& fleet) {
     std::vector<double> starts;
     for (std::size_t i = 1; i < fleet.ticks.size(); ++i) {
         if (fleet.ticks[i].stages.trial && !fleet.ticks[i - 1].stages.trial)
@@ -57,11 +56,11 @@ std::vector<double> trial_starts(const Fleet& fleet) {
 
 TEST_CASE("trial: a quota gets one trial at a time, after waits that double, and is still reported") {
     for (const double share : {0.02, 0.3}) {
-        Fleet fleet{aggregated_sample(1, 10)};
+        SampleRig fleet{aggregated_sample(1, 10)};
         fleet.serve(8.0, 600.0);
-        const auto usual = static_cast<double>(fleet.target);
-        const double usual_gain = fleet.ticks.back().stages.capacity.gain.value_or(0.0);
-        fleet.serve(8.0, 6.0 * one_hour_s, [&] { reject_share(fleet, share); });
+        const auto usual = static_cast<double>(fleet.target());
+        const double usual_gain = fleet.stages().capacity.gain.value_or(0.0);
+        fleet.serve(8.0, 6.0 * hour_s, [&] { reject_share(fleet, share); });
         INFO(share, ", ", fleet.history());
         CHECK(mean_target(fleet, 600.0) <= 1.1 * usual);
         CHECK(static_cast<double>(fleet.peak(600.0)) <= 1.15 * usual / (1.0 - share) + 2.0);
@@ -69,7 +68,7 @@ TEST_CASE("trial: a quota gets one trial at a time, after waits that double, and
         REQUIRE(starts.size() >= 4);
         for (std::size_t i = 2; i < starts.size(); ++i)
             CHECK(starts[i] - starts[i - 1] > 1.5 * (starts[i - 1] - starts[i - 2]));
-        const Stages& last = fleet.ticks.back().stages;
+        const Stages& last = fleet.stages();
         REQUIRE(last.baselines.size() == 1);
         CHECK(last.baselines[0].symptom == Symptom::rejections);
         CHECK(last.baselines[0].level == doctest::Approx(share).epsilon(0.01));
@@ -80,9 +79,9 @@ TEST_CASE("trial: a quota gets one trial at a time, after waits that double, and
 }
 
 TEST_CASE("trial: a jump of the load during a trial is no proof that replicas do not help") {
-    Fleet fleet{aggregated_sample(2, 10)};
+    SampleRig fleet{aggregated_sample(2, 10)};
     fleet.serve(2.0, 1200.0);
-    const std::int64_t before = fleet.target;
+    const std::int64_t before = fleet.target();
     // A replica admits 60% of its capacity, and rejects a little at any load.
     double load = 2.0;
     const auto admit = [&] {
@@ -90,9 +89,9 @@ TEST_CASE("trial: a jump of the load during a trial is no proof that replicas do
                             : load > 0.6 * static_cast<double>(fleet.ready()) ? 0.15
                                                                               : 0.0);
     };
-    while (fleet.target == before) fleet.serve(load, tick_s, admit);
+    while (fleet.target() == before) fleet.serve(load, step_s, admit);
     const double since = fleet.ticks.back().at;
-    while (fleet.ready() == before) fleet.serve(load, tick_s, admit);
+    while (fleet.ready() == before) fleet.serve(load, step_s, admit);
     load = 0.85 * static_cast<double>(fleet.ready());
     fleet.serve(load, 480.0, admit);
     INFO(since, fleet.history());
@@ -100,36 +99,33 @@ TEST_CASE("trial: a jump of the load during a trial is no proof that replicas do
 }
 
 TEST_CASE("trial: a level clearly above the baseline is tried at once") {
-    Fleet fleet{aggregated_sample(2, 10)};
-    fleet.serve(8.0, one_hour_s, [&] { reject_share(fleet, 0.02); });
-    REQUIRE_FALSE(fleet.ticks.back().stages.trial);
-    const std::int64_t before = fleet.target;
+    SampleRig fleet{aggregated_sample(2, 10)};
+    fleet.serve(8.0, hour_s, [&] { reject_share(fleet, 0.02); });
+    REQUIRE_FALSE(fleet.stages().trial);
+    const std::int64_t before = fleet.target();
     fleet.serve(8.0, 10.0, [&] { reject_share(fleet, 0.5); });
-    CHECK(static_cast<double>(fleet.target) >= 1.8 * static_cast<double>(before));
+    CHECK(static_cast<double>(fleet.target()) >= 1.8 * static_cast<double>(before));
 }
 
 TEST_CASE("trial: rejections teach no batch limit, and leave nothing behind") {
-    const Sample s = aggregated_sample(3, 4);
-    PlannerConfig config = s.config();
-    config.min_endpoint = 4;
-    Fleet fleet{s, config};
+    SampleRig fleet{aggregated_sample(3, 4), {{"min_endpoint", std::int64_t{4}}}};
     fleet.serve(1.0, 600.0);
     fleet.serve(1.0, 600.0, [&] { reject_share(fleet, 0.03); });
     CHECK(fleet.peak(0.0) == 5);
-    const Stages& last = fleet.ticks.back().stages;
+    const Stages& last = fleet.stages();
     CHECK(last.capacity.bottleneck != Bottleneck::sequences);
     CHECK_FALSE(last.capacity.learned_limit);
     CHECK(last.demand.load < 1.3);
-    CHECK(fleet.target == 4);
+    CHECK(fleet.target() == 4);
 }
 
 TEST_CASE("trial: late requests that replicas prevent are cured, also after a maximum has refused them") {
-    Fleet fleet{aggregated_sample(4, 22)};
+    SampleRig fleet{aggregated_sample(4, 22)};
     const auto late_below_25 = [&] { report_late(fleet, fleet.ready() < 25 ? 0.05 : 0.0); };
     fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{21}}}});
     fleet.serve(19.5, 120.0, late_below_25);
     fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{1000}}}});
-    fleet.serve(19.5, 1.5 * one_hour_s, late_below_25);
+    fleet.serve(19.5, 1.5 * hour_s, late_below_25);
     INFO(fleet.history());
     const auto too_few = std::ranges::count_if(
         fleet.ticks, [](const Rig::Tick& tick) { return tick.at > 900.0 && tick.target < 25; });
@@ -138,22 +134,22 @@ TEST_CASE("trial: late requests that replicas prevent are cured, also after a ma
 }
 
 TEST_CASE("trial: a wait in front of idle engines that replicas cure is found") {
-    Fleet fleet{aggregated_sample(5, 2)};
-    fleet.serve(1.2, one_hour_s,
+    SampleRig fleet{aggregated_sample(5, 2)};
+    fleet.serve(1.2, hour_s,
                 [&] { report_late(fleet, std::max(0.0, 1.0 - 0.25 * static_cast<double>(fleet.ready()))); });
     INFO(fleet.history());
-    CHECK(fleet.target >= 4);
+    CHECK(fleet.target() >= 4);
     CHECK(fleet.peak(0.0) <= 6);
-    CHECK(fleet.ticks.back().stages.capacity.learned_limit < 0.6);
+    CHECK(fleet.stages().capacity.learned_limit < 0.6);
 }
 
 TEST_CASE("trial: a symptom that comes and goes by itself keeps no replicas, whatever its period") {
     for (const double period_s : {20.0, 90.0, 240.0, 400.0, 600.0, 1500.0}) {
         for (const std::uint64_t seed : {6U, 7U}) {
-            Fleet fleet{aggregated_sample(seed, 18)};
+            SampleRig fleet{aggregated_sample(seed, 18)};
             fleet.serve(16.0, 600.0);
-            const auto usual = static_cast<double>(fleet.target);
-            fleet.serve(16.0, 4.0 * one_hour_s, [&] {
+            const auto usual = static_cast<double>(fleet.target());
+            fleet.serve(16.0, 4.0 * hour_s, [&] {
                 reject_share(fleet, std::fmod(fleet.now, period_s) < period_s / 2.0 ? 0.1 : 0.0);
             });
             INFO(period_s, " s, ", fleet.sample, ", ", fleet.history());
@@ -164,11 +160,12 @@ TEST_CASE("trial: a symptom that comes and goes by itself keeps no replicas, wha
 }
 
 TEST_CASE("trial: the example of the manual") {
-    Sample s{8, 12};
+    Sample s{15, 12};
     s.startup_s = 120.0;
-    Fleet fleet{s};
-    fleet.serve(7.9, one_hour_s);
-    const Stages calm = fleet.ticks.back().stages;
+    SampleRig fleet{s};
+    fleet.serve(7.9, hour_s);
+    fleet.serve(7.5, 240.0);  // the ninth replica still waits for its scale-down
+    const Stages calm = fleet.stages();
     const Tuning tuning = calm.tuning.value();
     const double forecast = calm.demand.forecast.value();
     const auto near = [](double value, double stated, double by) { return std::abs(value - stated) <= by; };
@@ -181,24 +178,24 @@ TEST_CASE("trial: the example of the manual") {
     CHECK(near(forecast * (1.0 / calm.capacity.utilization.value() - 1.0), 0.2, 0.05));
     CHECK(near(tuning.replicas, 9.0, 0.05));
     CHECK(calm.recommend.replicas == Replicas{8});
-    CHECK(fleet.target == 9);
+    CHECK(fleet.target() == 9);
 
     fleet.serve(7.9, 60.0, [&] { reject_share(fleet, 0.02); });
-    CHECK(fleet.target == 11);
+    CHECK(fleet.target() == 11);
     fleet.serve(7.9, 480.0, [&] { reject_share(fleet, 0.02); });
-    CHECK(fleet.ticks.back().stages.recommend.replicas == Replicas{9});
-    CHECK(fleet.target < 11);
-    CHECK(fleet.ticks.back().stages.baselines.size() == 1);
+    CHECK(fleet.stages().recommend.replicas == Replicas{9});
+    CHECK(fleet.target() < 11);
+    CHECK(fleet.stages().baselines.size() == 1);
 }
 
 TEST_CASE("trial: one that a maximum refuses does not keep the size of a symptom that has passed") {
-    Fleet fleet{aggregated_sample(9, 10)};
+    SampleRig fleet{aggregated_sample(9, 10)};
     fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{10}}}});
     fleet.serve(9.9, 300.0, [&] { reject_share(fleet, 0.7); });
     fleet.serve(9.9, 1500.0, [&] { reject_share(fleet, 0.03); });
     fleet.feed(ConfigChanged{{{"max_endpoint", std::int64_t{1000}}}});
     fleet.serve(9.9, 60.0, [&] { reject_share(fleet, 0.03); });
     INFO(fleet.history());
-    CHECK(fleet.target > 10);
+    CHECK(fleet.target() > 10);
     CHECK(fleet.peak(0.0) <= 14);
 }
