@@ -13,6 +13,7 @@ test_dep = declare_dependency(compile_args: '-O0', dependencies: optimized_test_
 wire_tools_dep = declare_dependency(include_directories: include_directories('.'),
   link_with: static_library('wire_tools', files('unit/wire/envelope_json.cpp', 'unit/wire/wire_tools.cpp'),
     include_directories: include_directories('.'), dependencies: [wire_dep, simdjson_dep, json_dep]))
+subdir('sim/unattended')
 subdir('unit')
 test_dep = optimized_test_dep
 # Declared here, not in its folder, so that the binary lies at build/tests/check_vectors.
@@ -49,7 +50,7 @@ make_recording = executable('make_recording', 'tools/make_recording.cpp', includ
   dependencies: [trial_dep, wire_dep, cli_dep])
 # Likewise: build/tests/make_journal.
 make_journal = executable('make_journal', 'tools/make_journal.cpp', include_directories: include_directories('.'),
-  dependencies: [sim_dep, wire_dep, plan_dep, cli_dep])
+  dependencies: [unattended_dep, wire_dep, cli_dep])
 # Likewise: build/tests/sizing_table, which makes the tables of docs/benchmarks/decision-quality.md.
 sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/length_queues.cpp',
   include_directories: include_directories('.'), dependencies: [model_dep], build_by_default: false)

@@ -1,5 +1,4 @@
 subdir('liveness')
-subdir('unattended')
 # One program for these files. Each test below selects some of them, so a new file needs a test too.
 loops_test_units = custom_target(command: unify, output: units.format('loops_test').split(),
   input: files('capacity_test.cpp', 'comeback_test.cpp', 'default_preset_faults_test.cpp', 'default_preset_test.cpp', 'field_test.cpp',

@@ -11,7 +11,7 @@
 
 #include "core/fields/config_field.hpp"
 #include "plan/planner.hpp"
-#include "support/coarse_fleet.hpp"
+#include "support/journal_source.hpp"
 #include "unit/profile/sweeps.hpp"
 #include "wire/base/json_writer.hpp"
 #include "wire/journal/journal_writer.hpp"
@@ -27,7 +27,7 @@ struct Options {
     std::string out;
     double hours = 24.0;
     std::string model = "example/model-8b";
-    support::CoarseFleetOptions fleet;
+    support::JournalSource::Options fleet;
     std::int64_t budget = 96;
     bool profile = false;
 };
@@ -92,7 +92,7 @@ public:
 
     void run() {
         const double end = 3600.0 * options_.hours;
-        for (double t = options_.fleet.step.count(); t <= end; t += options_.fleet.step.count()) {
+        for (double t = unattended::step_s; t <= end; t += unattended::step_s) {
             now_ = at_seconds(t);
             for (const Event& event : fleet_.step(now_)) feed(event);
             if (acknowledge_at_ && now_ >= *acknowledge_at_) answer();
@@ -159,7 +159,7 @@ private:
     const Options& options_;
     std::FILE* file_;
     plan::Planner planner_;
-    support::CoarseFleet fleet_;
+    support::JournalSource fleet_;
     wire::JournalWriter writer_;
     std::string bytes_;
     std::deque<Event> queue_;

@@ -1,4 +1,4 @@
-// A planner that scales a coarse fleet for an hour writes its journal; the report is read out of it.
+// A planner that scales a simulated fleet for an hour writes its journal; the report is read out of it.
 #include "report/journal_run.hpp"
 
 #include <map>
@@ -9,7 +9,7 @@
 
 #include "report/page_data.hpp"
 #include "report/run_lines.hpp"
-#include "support/coarse_fleet.hpp"
+#include "support/journal_source.hpp"
 #include "support/sealed_journal.hpp"
 #include "wire/journal/journal_writer.hpp"
 
@@ -33,7 +33,7 @@ PlannerConfig sample_config() {
     c.max_gpu_budget = 24;
     c.prefill_engine_num_gpu = c.decode_engine_num_gpu = 1;
     c.load_predictor = LoadPredictor::kalman;
-    c.policy.demand = DemandSource::windows;  // coarse engines report one pass of many
+    c.policy.demand = DemandSource::windows;  // the engines report one pass of many
     for (const Role role : all_roles) {
         c.capabilities[role].max_num_batched_tokens = 8192;
         c.capabilities[role].max_num_seqs = 256;
@@ -47,10 +47,10 @@ const Sample& sample(const std::string& name = "<script>alert(1)</script>") {
     static const Sample made = [&name] {
         Sample s{plan::Planner{sample_config()}, {}, 0, {}};
         wire::JournalWriter writer;
-        support::CoarseFleetOptions options;
+        support::JournalSource::Options options;
         options.rate = 120.0;
         options.name = name;
-        support::CoarseFleet fleet{options, {Replicas{2}, Replicas{2}}};
+        support::JournalSource fleet{options, {Replicas{2}, Replicas{2}}};
         for (std::uint64_t i = 0; i < 2; ++i) {
             std::string& out = s.segments[i];
             const double begin = 1800.0 * static_cast<double>(i);
