@@ -54,13 +54,9 @@ function unfoldForPrint() {
   });
 }
 
-// Tells the style sheet where the first charts begin, so that they end with the window however many warnings stand above them.
 function fitFirstScreen() {
-  const stacks = [...document.querySelectorAll('.stack')];
   // A change of size within the observer's own call would be reported as an error.
-  const observer = new ResizeObserver(() => requestAnimationFrame(() => {
-    for (const stack of stacks) stack.style.setProperty('--above', `${Math.ceil(stack.getBoundingClientRect().top + scrollY)}px`);
-  }));
+  const observer = new ResizeObserver(() => requestAnimationFrame(() => document.querySelectorAll('.stack').forEach(fitStack)));
   for (const part of document.querySelectorAll('header, main > *')) observer.observe(part);
 }
 

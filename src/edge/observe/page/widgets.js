@@ -54,8 +54,12 @@ function stackedCard({id, share}, title = '', about = '') {
   return element('section', [heading, element('div', [], {class: 'chart', role: 'img', 'aria-label': title})], {id, style: `--share: ${share}`});
 }
 
+// Tells the style sheet where a .stack begins, so that it ends with the window however many warnings stand above it.
+const fitStack = (stack) => stack.style.setProperty('--above', `${Math.ceil(stack.getBoundingClientRect().top + scrollY)}px`);
+
 // Fits a layout into a stackedCard(). Only the lowest chart labels the time axis.
 function stackLayout(layout, card) {
+  fitStack(card.parentNode);
   const isLowest = card === [...card.parentNode.querySelectorAll('section:not([hidden])')].at(-1);
   const chart = card.querySelector('.chart');
   Object.assign(layout, {width: chart.clientWidth, height: chart.clientHeight});
@@ -67,17 +71,28 @@ function stackLayout(layout, card) {
   return layout;
 }
 
+// A decision's marker lies on a corner of a line, and the plot library may report either.
+function markerTextAt(chart, {x, y, xaxis, yaxis}) {
+  const radius = 5;
+  const distance = (trace, i) => Math.hypot(xaxis.d2p(trace.x[i]) - xaxis.d2p(x), yaxis.d2p(trace.y[i]) - yaxis.d2p(y));
+  const markers = chart.data.filter((trace) => trace.hoverinfo === 'none').flatMap((trace) => trace.text.map((text, i) => ({text, away: distance(trace, i)})));
+  return markers.filter(({away}) => away <= radius).sort((a, b) => a.away - b.away)[0]?.text;
+}
+
 // Shows the text of a marker that has no label of its own. The plot library drops a label that is higher than its chart.
 function explainOnHover(chart) {
   const box = document.getElementById('explained');
   chart.on('plotly_hover', ({points: [point], event}) => {
-    box.hidden = point.data.hoverinfo !== 'none';
+    const text = point.data.hoverinfo === 'none' ? point.text : markerTextAt(chart, point);
+    box.hidden = !text;
     if (box.hidden) return;
-    box.textContent = point.text;
+    box.textContent = text;
     const beside = (at, size, room) => `${Math.max(8, Math.min(at + 14, room - size - 8))}px`;
     Object.assign(box.style, {left: beside(event.clientX, box.offsetWidth, innerWidth), top: beside(event.clientY, box.offsetHeight, innerHeight)});
   });
-  chart.on('plotly_unhover', () => { box.hidden = true; });
+  const hide = () => { box.hidden = true; };
+  chart.on('plotly_unhover', hide);
+  chart.addEventListener('mouseleave', hide);  // a redraw forgets what was pointed at
 }
 
 // Draws the chart of a chartCard() or a stackedCard().
