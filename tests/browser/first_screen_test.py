@@ -211,6 +211,7 @@ class Dashboard(PageCase):
                          " writePools = (run) => { run.data.pools[0].current.unavailable = 2; original(run); }}")
         self.browser.until("document.getElementById('overview').innerText", lambda text: "Pool spot: 2 replicas unavailable" in text)
         self.assertEqual(self.check_each_fold()[0], "fold-pools")
+        self.assertNotRegex(self.browser.ask(WORDS), r"(?i)\bdecode\b")
 
 
 if __name__ == "__main__":
