@@ -26,7 +26,7 @@ from live_programs import Program  # noqa: E402
 
 HALVES = {"developed": DEVELOPED, "held-out": HELD_OUT}
 BLOCK_H = 486  # each history has a block of this length for itself
-SAMPLE = {"chat": "fixed", "code": "keda", "summ": "keda"}  # the README shows these, so they share a block
+SAMPLE = {"chat": "fixed", "code": "keda", "summ": "keda"}  # the guide shows these, so they share a block
 
 
 class Run(NamedTuple):
@@ -154,7 +154,7 @@ def main() -> None:
     parser.add_argument("--half", choices=HALVES, help="run only this half")
     parser.add_argument("--keep", type=pathlib.Path, metavar="DIR", help="keep the simulated fleets here, and use those that are there")
     parser.add_argument("--marks", action="store_true", help="print the marks of each estimate")
-    parser.add_argument("--sample", action="store_true", help="also print the sample of the README")
+    parser.add_argument("--sample", action="store_true", help="also print the sample of the guide")
     parser.add_argument("--data", type=pathlib.Path, default=os.environ.get("DYNAPLAN_DATA") or ROOT.parent / "shared/data")
     options = parser.parse_args()
     halves = {name: half for name, half in HALVES.items() if options.half in (None, name)}
