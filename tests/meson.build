@@ -101,7 +101,7 @@ backtest_bench = executable('backtest_bench', 'bench/backtest_bench.cpp', depend
 predictor_bench = executable('predictor_bench', 'bench/predictor_bench.cpp', include_directories: include_directories('.'),
   dependencies: [unattended_dep, fmt_dep], build_by_default: false)
 estimate_fleet = executable('estimate_fleet', 'bench/estimate/fleet.cpp', include_directories: include_directories('.'),
-  dependencies: [trial_dep, wire_dep, cli_dep, fmt_dep], build_by_default: false)
+  dependencies: [trial_dep, engines_dep, cli_dep, fmt_dep], build_by_default: false)
 subdir('integration')
 subdir('fuzz')
 # Likewise: build/tests/bench. Nothing is judged by time: the test only runs every row once.
