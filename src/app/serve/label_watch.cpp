@@ -33,7 +33,7 @@ std::string shortened_for_event(const std::string& message) {
     constexpr std::size_t head = 600;
     constexpr std::size_t tail = 300;
     if (message.size() <= head + tail) return message;
-    return message.substr(0, head) + " ... " + message.substr(message.size() - tail);
+    return printable(message.substr(0, head) + " ... " + message.substr(message.size() - tail));
 }
 
 }  // namespace
@@ -147,7 +147,7 @@ void LabelWatch::write_event(const std::string& key, Told& told) {
     connector::KubeEvents& events =
         events_.try_emplace(told.object.reference.name_space, event_client_, instance_, warn).first->second;
     if (events.queued() >= events_at_once) return;
-    const std::string message = printable(shortened_for_event(told.verdict.message));
+    const std::string message = shortened_for_event(printable(told.verdict.message));
     // Every replica of the planner arrives at the same number, so the API server keeps one Event. A workload
     // that was there before this process may have had that number from an earlier one.
     const bool is_older = told.object.is_as_first_listed && told.object.workload.created < begun_;

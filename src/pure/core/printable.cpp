@@ -68,7 +68,7 @@ std::string printable(std::string_view text, std::size_t most) {
     std::string out;
     for (std::size_t at = 0; at < text.size();) {
         const Character next = first_character(text.substr(at));
-        if (at + next.bytes > most) return out + "...";
+        const std::size_t before = out.size();
         const std::string_view bytes = text.substr(at, next.bytes);
         const std::string_view space = next.bytes > 1 ? find_unicode_space(bytes) : "";
         if (space.empty()) {
@@ -76,6 +76,7 @@ std::string printable(std::string_view text, std::size_t most) {
         } else {
             out.append("<").append(space).append(">");
         }
+        if (out.size() > most) return out.substr(0, before) + "...";
         at += next.bytes;
     }
     return out;

@@ -8,8 +8,8 @@
 namespace dynaplan {
 
 // Returns valid UTF-8. Control characters, marks that change the direction of text, and bytes that are not
-// UTF-8 become '?'. A space other than ASCII's becomes its name in angle brackets. If the text has more than
-// `most` bytes, it is cut between two characters and ends with "...".
+// UTF-8 become '?'. A space other than ASCII's becomes its name in angle brackets. If the result has more
+// than `most` bytes, it is cut between two characters and ends with "...".
 [[nodiscard]] std::string printable(std::string_view text, std::size_t most = std::string_view::npos);
 
 // The same for prose that may have several lines, which are joined with spaces.

@@ -144,8 +144,7 @@ std::string parse_problem(const json::exception& e) {
     constexpr std::size_t most = 200;
     std::string text = e.what();
     if (const auto bracket = text.find("] "); bracket != std::string::npos) text.erase(0, bracket + 2);
-    if (text.size() > most) text.replace(most, std::string::npos, "...");
-    return "invalid JSON: " + printable(text);
+    return "invalid JSON: " + printable(text, most);
 }
 
 }  // namespace

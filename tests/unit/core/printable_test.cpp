@@ -29,6 +29,7 @@ TEST_CASE("printable: a long text is cut between two characters") {
     CHECK(printable("abc", 3) == "abc");
     CHECK(printable("abcd", 3) == "abc...");
     CHECK(printable("a\u6a21\u578b", 5) == "a\u6a21...");
+    CHECK(printable("a\u00a0b", 10) == "a...");
 }
 
 TEST_CASE("printable: a space that looks like another is named") {

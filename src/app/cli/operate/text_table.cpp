@@ -1,6 +1,7 @@
 #include "app/cli/operate/text_table.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 
 #include "core/printable.hpp"
@@ -8,18 +9,28 @@
 
 namespace dynaplan::app {
 
+namespace {
+
+// In characters, as the cell is printed.
+std::size_t width_of(const std::string& cell) {
+    const auto begins_character = [](unsigned char byte) { return std::countl_one(byte) != 1; };
+    return static_cast<std::size_t>(std::ranges::count_if(printable(cell), begins_character));
+}
+
+}  // namespace
+
 std::string table_text(const std::vector<TextRow>& rows) {
     constexpr std::size_t gap = 2;
     std::vector<std::size_t> widths;
     for (const TextRow& row : rows) {
         widths.resize(std::max(widths.size(), row.size()));
-        for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+        for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], width_of(row[i]));
     }
     std::string out;
     for (const TextRow& row : rows) {
         for (std::size_t i = 0; i < row.size(); ++i) {
             out += printable(row[i]);
-            if (i + 1 < row.size()) out.append(widths[i] - row[i].size() + gap, ' ');
+            if (i + 1 < row.size()) out.append(widths[i] - width_of(row[i]) + gap, ' ');
         }
         out += '\n';
     }

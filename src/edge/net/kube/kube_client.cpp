@@ -30,7 +30,7 @@ std::string words_of(std::string_view body) {
     if (status.is_object() && status.contains("message") && status.at("message").is_string()) {
         text = status.at("message").get<std::string>();
     } else {
-        text = std::string{body.substr(0, shown_max)};
+        text = std::string{body.substr(0, 2 * shown_max)};
     }
     return printable_prose(text, shown_max);
 }

@@ -20,9 +20,9 @@ namespace dynaplan::wire {
 inline std::string server_message(std::string_view text) {
     constexpr std::size_t head = 80;
     constexpr std::size_t tail = 420;
-    std::string line{text};
+    std::string line = printable(text);
     if (line.size() > head + tail) line.replace(head, line.size() - head - tail, " ... ");
-    return printable(line);
+    return printable(line);  // again, because the cut may have split a character
 }
 
 // A VictoriaMetrics cluster sets this, and no warning, when it could not read a storage node.
