@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::array hpa_windows_s{300.0, 1800.0, 7200.0};
 constexpr std::array hpa_minimum_shares{0.0, 0.3, 0.55, 0.8};  // of the fixed fleet
-constexpr int hpa_bisections = 6;                              // to about 1.5 points of utilization
+constexpr double hpa_tolerance = 0.1;
+constexpr int hpa_bisections = 6;            // to about 1.5 points of utilization
 constexpr double least_curable_share = 0.5;  // of the error budget, however many requests miss on any fleet
 
 // The fewest replicas that miss at most `allowed`, or else the most that are of any use.
@@ -49,7 +50,7 @@ double tune_utilization(const Course& course, HpaSettings hpa, double allowed, d
         ShadowRun run = run_hpa(course, hpa);
         const bool reached = run.missed <= allowed;
         const bool cheaper = run.replica_s < best.run.replica_s;
-        if (reached || !cheaper) costly = hpa.utilization;
+        if ((1.0 - hpa_tolerance) * run.replica_s >= best.run.replica_s) costly = hpa.utilization;
         if (!reached && !cheaper) break;  // a lower utilization only costs more
         (reached ? reaching : missing) = hpa.utilization;
         if (reached && cheaper) best = {std::move(run), hpa};
@@ -59,7 +60,8 @@ double tune_utilization(const Course& course, HpaSettings hpa, double allowed, d
 
 TunedRun cheapest_hpa(const Course& course, const ShadowRun& fixed, double fixed_replicas, double allowed) {
     TunedRun best{fixed, std::nullopt};
-    // A longer window or a higher minimum only costs more, so each search inherits the bound of those before.
+    // A longer window or a higher minimum saves at most the tolerance, so a search inherits the earlier
+    // bounds.
     std::array<double, hpa_minimum_shares.size()> costly{};
     for (const double window_s : hpa_windows_s) {
         double last_minimum = -1.0;
@@ -159,13 +161,12 @@ ShadowRun run_fixed(const Course& course, double replicas) {
 
 // With Kubernetes' defaults for the tolerance and for the size of a scale-up.
 ShadowRun run_hpa(const Course& course, const HpaSettings& hpa) {
-    constexpr double tolerance = 0.1;
     constexpr double least_scale_up = 4.0;  // replicas in 15 s, or as many as there are
     SlidingExtreme<std::greater<>> wishes;
     return run_shadow(course, [&](const Situation& s) {
         const double exact = s.moment.seen / hpa.utilization;
         const double wish =
-            std::abs(exact - s.replicas) <= tolerance * s.replicas ? s.replicas : std::ceil(exact);
+            std::abs(exact - s.replicas) <= hpa_tolerance * s.replicas ? s.replicas : std::ceil(exact);
         const double highest = wishes.add(wish, s.now, s.now - hpa.window_s);
         const bool free = s.moment.fresh || s.moment.seconds > step_s;
         const double most = free ? wish : s.replicas + std::max(s.replicas, least_scale_up);
