@@ -1,6 +1,5 @@
-// The tables, told to people and programs: the effective configuration with the origin of each value, the
-// JSON schema, and the reference part of docs/reference/configuration.md. All three are made from the rows
-// alone.
+// The tables, told to people and programs: the effective configuration with the origin of each value, and the
+// JSON schema. Both are made from the rows alone.
 #pragma once
 
 #include <string>
@@ -20,8 +19,5 @@ std::string header_config(const LoadedConfig&);
 // JSON Schema, draft 2020-12. It describes the recommended form: numbers as numbers, August names as
 // deprecated aliases. Ends with a newline.
 std::string config_schema();
-
-// Markdown tables, one per section. Ends with a newline.
-std::string config_reference();
 
 }  // namespace dynaplan::app

@@ -257,12 +257,6 @@ void add_comparable_static(const trial::Setup& setup, const trial::Outcome& poli
 
 }  // namespace
 
-bool run_all(const std::vector<RunJob>& jobs, std::int64_t threads) {
-    JobStage stage;
-    for (const RunJob& job : jobs) stage.push_back({1.0, job});
-    return run_stages({stage}, {.threads = threads});
-}
-
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options) {
     const auto seeds = static_cast<std::size_t>(options.seeds);
     Comparison all;

@@ -71,10 +71,6 @@ struct Comparison {
 
 using RunJob = std::function<void(const trial::Watcher&)>;
 
-// Runs jobs on `threads` threads, or on all processors for 0. Each job writes to a place of its own. Returns
-// false if interrupted.
-bool run_all(const std::vector<RunJob>& jobs, std::int64_t threads);
-
 // All contestants have the same traffic. Shows progress on standard error.
 Comparison compare(const std::vector<Contestant>& contestants, const RunOptions& options);
 

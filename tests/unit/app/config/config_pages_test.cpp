@@ -9,6 +9,7 @@
 #include "app/config/annotations.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/config/config_table.hpp"
+#include "config_reference.hpp"
 #include "config_test_files.hpp"
 #include "core/algorithm_choice.hpp"
 

@@ -6,6 +6,7 @@
 #include "app/config/annotations.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/config/config_pools.hpp"
+#include "config_reference.hpp"
 #include "core/algorithm_choice.hpp"
 
 namespace dynaplan::app {
