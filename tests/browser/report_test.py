@@ -70,7 +70,6 @@ class Report(unittest.TestCase):
             self.assertEqual(browser.complaints, [])
 
     def test_the_picture_in_the_readme(self) -> None:
-        """docs/report.png is a copy of readme.png."""
         page = self.page("day", "--hours", "24", "--rate", "200", "--budget", "96")
         with Browser(height=1080) as browser:
             browser.open(page)
