@@ -31,6 +31,7 @@ namespace dynaplan::fuzz {
 
 namespace {
 
+using namespace cluster;
 using namespace wire;
 
 std::string try_key(std::string_view text) {
