@@ -92,7 +92,7 @@ std::string check_prefix_reuse(std::string_view bytes) {
     reader.read_prompts([&reuse](const PromptBlocks& prompt, double tokens) { reuse.add(prompt, tokens); });
     reader.feed(bytes);
     reader.finish();
-    const engines::ReuseRates r = reuse.rates().value_or(ReuseRates{});
+    const engines::ReuseRates r = reuse.rates().value_or(engines::ReuseRates{});
     const bool ordered = r.small_cache >= 0.0 && r.small_cache <= r.large_cache &&
                          r.large_cache <= r.unlimited && r.unlimited <= r.hashed_share &&
                          r.hashed_share <= 1.0;
