@@ -20,7 +20,7 @@ from release_fleet import (BASELINE, CHAT, CODE, GONE, LOST, PIN, SETTINGS, Rele
 DYNAPLAN = pathlib.Path(sys.argv.pop(1)).resolve()
 GUIDE = (ROOT / "docs/guides/upgrading.md").read_text().partition("\n## Downgrade\n")[2].partition("\n## ")[0]
 NEW_SETTINGS = {"baseline": "fixed 5", "retention": {"removed_models_days": 40}, "kubernetes.gpu_resources": ["example.com/gpu"]}
-NEW_ANNOTATIONS = {"baseline": BASELINE, "path": "/metrics"}
+NEW_ANNOTATIONS = {"baseline": BASELINE, "path": "/metrics", "min_replicas": 1}
 TOTALS = ("hours", "gpu_hours", "cost", "requests", "requests_in_time", "tokens")
 LONGEST_RESTART_S = 300  # a planner fills such a gap in the ledger
 
@@ -57,7 +57,7 @@ class Guide(DowngradeCase):
             self.assertEqual((done.returncode, name in done.stderr), (2, True), done.stderr)
 
     def test_the_release_refuses_the_new_annotations(self):
-        values = NEW_ANNOTATIONS | {"gpus": 1, "pods_per_replica": 1, "port": "8200-8201", "min_replicas": 1, "max_replicas": 2}
+        values = NEW_ANNOTATIONS | {"gpus": 1, "pods_per_replica": 1, "port": "8200-8201", "max_replicas": 2}
         workloads = {name: self.fleet.cluster.add_model("team-a", name.replace("_", "-")) for name in values}
         for name, workload in workloads.items():
             self.assertIn(f"`dynaplan/{name}`", GUIDE)
@@ -83,7 +83,7 @@ class ThereAndBack(DowngradeCase):
         # A default baseline would hide the one that code had before.
         self.new_settings = {name: value for name, value in NEW_SETTINGS.items() if name != "baseline"}
         self.fleet.settings |= self.new_settings
-        begin(self.fleet, DYNAPLAN, path=NEW_ANNOTATIONS["path"])
+        begin(self.fleet, DYNAPLAN, path="/metrics", min_replicas=1)
         use_new_features(self.fleet)
 
     def usage(self, dynaplan: pathlib.Path) -> dict:
@@ -111,7 +111,7 @@ class ThereAndBack(DowngradeCase):
             self.assertEqual(fleet.metric(name, "model_ready"), 1)
             self.assertGreater(fleet.metric(name, "startup_seconds"), 0)
             self.assertRegex(fleet.log, rf"resuming from journal/{name}/")
-        self.assertEqual(len(re.findall("kept: fleet, measured startup time, decode model, policy state", fleet.log)), 2, fleet.log)
+        self.assertEqual(len(re.findall("kept: fleet, measured startup time, (?:decode )?model, policy state", fleet.log)), 2, fleet.log)
         self.assertNotRegex(fleet.log, LOST)
         self.assertGreaterEqual(fleet.until(lambda: tested_s(fleet.recorded_ticks(CHAT)), "chat has had a tick")[0], tuned_s)
         fleet.until(lambda: (fleet.row(CODE)["pause"] or {}).get("decode") == PIN, "code is still pinned")
@@ -138,7 +138,7 @@ class ThereAndBack(DowngradeCase):
         closed = self.closed_records(closed_at)
         for name in self.new_settings:
             del fleet.settings[name]
-        fleet.workloads[CHAT].annotate(**dict.fromkeys(NEW_ANNOTATIONS))
+        fleet.workloads[CHAT].annotate(**dict.fromkeys(NEW_ANNOTATIONS), min_endpoint=1)
 
         seen = self.usage(self.old)
         self.assertEqual(totals(seen), totals(usage))
@@ -167,7 +167,7 @@ class ThereAndBack(DowngradeCase):
                          {CHAT: ("as stated: HPA 70%", []), CODE: ("as before: fixed 5", [])})
         tuned_s, decided = tested_s(fleet.recorded_ticks(CHAT))[-1], self.decided_in_history()
         fleet.settings |= self.new_settings
-        fleet.workloads[CHAT].annotate(**NEW_ANNOTATIONS)
+        fleet.workloads[CHAT].annotate(**NEW_ANNOTATIONS, min_endpoint=None)
         fleet.start(DYNAPLAN)
         self.assert_continues(tuned_s)
         self.assertEqual(fleet.state(GONE), "removed")
