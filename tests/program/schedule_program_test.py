@@ -124,7 +124,7 @@ class Schedules(LiveCase):
                                             "  - name: night\n  - 7\n")
         text = self.run_program("config", "check", "p.yaml", code=2)
         for line in (r"5: schedules\[0\].cron: the hour must be .* 0 to 23", r"7: schedules\[0\].time_zone: .* such as Europe/Berlin",
-                     r"8: schedules\[0\].min_endpoint: is above the maximum of 4 .* raise the maximum",
+                     r"8: schedules\[0\].min_endpoint: is above the maximum of 4\b.* raise the maximum",
                      r"8: schedules\[0\].min_endpoint: needs 9 GPUs", r"9: schedules\[1\]: needs either cron or begin",
                      r"10: schedules\[2\]: must be a map"):
             self.assertRegex(text, "p.yaml:" + line)
