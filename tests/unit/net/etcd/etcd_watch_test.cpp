@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <map>
+
 #include "net/etcd/etcd_host.hpp"
 
 using namespace dynaplan;
