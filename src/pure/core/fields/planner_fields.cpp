@@ -122,7 +122,8 @@ std::vector<Field> limit_rows() {
         row<&C::max_gpu_budget>(
             "", "max_gpu_budget",
             {.unit = "GPUs", .minimum = -count_max, .maximum = count_max, .while_running = true},
-            "Maximum total GPUs across all replicas. Negative: unlimited."),
+            "Maximum total GPUs across all replicas. Negative: unlimited. The default does not apply with "
+            "labelled models, gpu_budgets or namespace_budgets."),
         row<&C::min_gpu_budget>(
             "", "min_gpu_budget",
             {.unit = "GPUs", .minimum = -count_max, .maximum = count_max, .while_running = true},
