@@ -95,7 +95,7 @@ prometheusRule:
   enabled: false
   labels: {}
 
-# The limit is meant for 250 models, the default of config.kubernetes.max_models. Raise them together.
+# For dozens of models, raise these as docs/guides/kubernetes.md says under "Size the planner".
 resources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 512Mi}
