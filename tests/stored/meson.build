@@ -22,3 +22,5 @@ test('pipeline_18_test', find_program('python3'), args: [files('pipeline_18_test
   suite: 'integration', timeout: 120)
 test('release_0_5_0_test', find_program('python3'), args: [files('release_0_5_0_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 300)
+test('release_0_6_0_test', find_program('python3'), args: [files('release_0_6_0_test.py'), dynaplan], depends: dynaplan,
+  suite: 'integration', timeout: 600)
