@@ -66,6 +66,7 @@ class LlmdGuide(WorkloadCase):
         self.shell(DISAGGREGATED + enabled(DISAGGREGATED))
         planner = self.run_pod(self.current_pod(), QUICK | {"min_endpoint": 2, "max_gpu_budget": 10})
         until(lambda: [self.desired(SCALERS, f"pd-disagg-vllm-{role}") for role in ROLES] == [2, 2], "both roles have their minimum")
-        until(lambda: [planner.state()["inventory"][role]["ready"] for role in ROLES] == [2, 2], "two groups of each role report")
-        for engine in planner.state()["engines"]:
+        state = functools.partial(planner.state, "pd-disagg-vllm")
+        until(lambda: [state()["inventory"][role]["ready"] for role in ROLES] == [2, 2], "two groups of each role report")
+        for engine in state()["engines"]:
             self.assertRegex(engine["worker_id"], rf"{engine['role']}-\d$")

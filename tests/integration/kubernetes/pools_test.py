@@ -104,7 +104,7 @@ class WorkloadPools(NodeCase):
         self.create_pool("cpu", 0, room=0, gpus=0)
         for other, message in ((pool("backup", 9), "pools.backup.workload: deployment/backup not found"),
                                (pool("backup", 9, workload="svc/spot"), "pools.backup.workload: Service (v1) has no scale subresource"),
-                               (pool("cpu", 9), "pools.cpu.gpus: deployment/cpu requests no"),
+                               (pool("cpu", 9), "(for a listed model, pools.cpu.gpus)"),
                                (pool("cpu", 9, gpus=1, min_replicas=1), "the minimums need 5 GPUs")):
             with self.subTest(message):
                 planner = self.serve_pools([pool("spot", 1, min_replicas=1), other], wait=False)

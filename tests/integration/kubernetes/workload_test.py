@@ -127,7 +127,7 @@ class Workloads(WorkloadCase):
         self.create_workload(gpus=0)
         workload = "kubernetes.decode_workload"
         for settings, message in (
-                ({}, "set decode_engine_num_gpu"), ({workload: "vllm"}, "must be KIND/NAME"),
+                ({}, "(for a listed model, decode_engine_num_gpu)"), ({workload: "vllm"}, "must be KIND/NAME"),
                 ({workload: "deplyoment/vllm"}, "no resource type 'deplyoment'"), ({workload: "svc/vllm"}, "has no scale subresource"),
                 ({workload: "sts/vllm"}, "statefulset/vllm not found in namespace"),
                 ({workload: "deploy/other"}, "allow the verb 'get' on the resource 'deployments'"),

@@ -32,5 +32,5 @@ class Planner(live_programs.Planner):
     def wait_ready(self) -> None:
         until(lambda: self.call("GET", "/readyz")[0] == 200, "the planner is ready")
 
-    def state(self) -> dict:
-        return self.call("GET", "/v1/state")[1]
+    def state(self, deployment: str = "") -> dict:
+        return self.call("GET", f"/deployments/{deployment}/v1/state" if deployment else "/v1/state")[1]
