@@ -206,7 +206,8 @@ class Replacements(ActionCase):
             self.wait_served("chat")
         with self.step():
             self.wait_load("chat", 2)
-        self.wait_status("Kubernetes:", shown=False)
+        # The manifest has also set the count, of which the planner rightly warns for 10 minutes.
+        self.wait_status("Kubernetes:(?!.*nother writer)", shown=False)
 
 
 class ServiceTargets(ActionCase):
