@@ -94,11 +94,11 @@ class SharedBudget(DeploymentsCase):
         self.wait_within_budget(lambda _: (led(first), led(second)) == (NAMES, []), "the first leads both")
         self.assertEqual(self.holders(), ["first", "first"])
 
-        self.idle_pods = {pod for pod in list(self.vllm) if pod.startswith("code-")}
+        self.idle_app = "code"
         self.rate = OVERLOAD * BUDGET
         self.wait_within_budget(lambda replicas: replicas["chat"] == BUDGET - 1, "chat has all that code leaves")
         first.stop(signal.SIGKILL)
-        self.idle_pods = {pod for pod in list(self.vllm) if pod.startswith("chat-")}
+        self.idle_app = "chat"
         self.wait_within_budget(lambda _: led(second) == NAMES, "the second leads both")
         self.wait_within_budget(lambda replicas: min(replicas.values()) > 1, "code has got GPUs from chat")
         self.assertEqual(self.holders(), ["second", "second"])

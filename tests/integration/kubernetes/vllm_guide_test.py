@@ -96,7 +96,7 @@ class VllmGuide(WorkloadCase):
         (values := self.folder / "values.json").write_text(json.dumps({
             "image": {"repository": "registry.invalid/dynaplan"}, "config": {"advisory": True, "mode": "agg", "deployments": entries}}))
         self.shell(f"helm install dynaplan tools/deploy/helm/dynaplan --values {values}")
-        return self.run_pod(self.planner_pods()[0], QUICK)
+        return self.run_pod(self.planner_pods()[0], QUICK | {"max_gpu_budget": 4})  # Advice shares the budget, so each needs a free GPU.
 
     def writable_workloads(self) -> set[str]:
         rules = self.api.get("roles", "dynaplan")["rules"]

@@ -40,6 +40,7 @@ class WorkloadCase(PodCase):
         self.addCleanup(lambda: [engine.close() for engine in self.vllm.values()])
         super().setUp()
         self.engine_port, self.rate, self.idle_pods, self.keep_terminating = self.port(), CALM, set(), False
+        self.idle_app = None  # None of its pods gets requests, also if it starts later.
         self.proxy = self.closing(FaultProxy(self.api))
         self.proxy.replacements = {b'"192.0.2.': b'"127.0.0.', b'"2001:db8::1"': b'"::1"'}
         self.kubelet.on_start, self.kubelet.on_reconcile = self.start_engine, self.follow_pods
@@ -51,7 +52,8 @@ class WorkloadCase(PodCase):
     def follow_pods(self, pods: dict) -> None:
         """Spreads `rate` over the serving pods, and removes the terminating ones."""
         terminating = {name for name, pod in pods.items() if "deletionTimestamp" in pod["metadata"]}
-        serving = (self.vllm.keys() & pods.keys()) - terminating - self.idle_pods
+        idle = self.idle_pods | {name for name, pod in pods.items() if label(pod, "app") == self.idle_app}
+        serving = (self.vllm.keys() & pods.keys()) - terminating - idle
         for name, engine in self.vllm.items():
             engine.rate = self.rate / len(serving) if name in serving else 0
         if not self.keep_terminating:
