@@ -352,6 +352,20 @@ TEST_CASE("usage: a full record fits, and every changed byte is noticed") {
     }
 }
 
+TEST_CASE("usage: a record with a vanishing total opens, and gives finite figures") {
+    const ledger::Hour whole = hours_of({{noon, noon + ledger::hour_s, fleet_of(2, 1.5)}}).begin()->second;
+    for (const auto member : ledger::totals_members) {
+        ledger::Hour hour = whole;
+        hour.totals.*member = 1e-307;
+        const auto read = ledger::decode_record(ledger::encode_record(hour));
+        REQUIRE(read.has_value());
+        const Summary summary = summarize({{read->index, *read}}, {}, {WhatIf{}});
+        CHECK(std::isfinite(summary.priced_tokens));
+        for (const Comparison& other : {summary.fixed.value_or(Comparison{}), summary.what_ifs.at(0)})
+            CHECK(std::isfinite(other.gpu_hours + other.saved_gpu_hours + other.attainment));
+    }
+}
+
 TEST_CASE("usage: the answer shows a loss, gaps, and what is unknown") {
     ledger::Rates unmeasured = fleet_of(1, 1);
     unmeasured.cost_per_hour = unmeasured.role.decode.need = std::nullopt;
