@@ -20,6 +20,13 @@ bool is_amount(double value) {
     return value >= 0.0 && value <= most;
 }
 
+// Quotients of the amounts stay finite.
+double read_amount(wire::ByteCursor& in) {
+    constexpr double least = 1e-30;
+    const double value = in.f64();
+    return value > 0.0 && value < least ? 0.0 : value;
+}
+
 bool is_sound(const Hour& hour) {
     const double counted = hour.counted_until - static_cast<double>(hour.index) * hour_s;
     bool sound = counted >= 0.0 && counted <= hour_s;
@@ -69,9 +76,9 @@ tl::expected<Hour, wire::NoRecord> decode_record(std::string_view bytes) {
     }
     hour.index = in.fixed<std::uint32_t>();
     hour.counted_until = in.f64();
-    for (const auto member : totals_members) hour.totals.*member = in.f64();
+    for (const auto member : totals_members) hour.totals.*member = read_amount(in);
     for (const Role role : all_roles) {
-        for (const auto member : role_members) hour.role[role].*member = in.f64();
+        for (const auto member : role_members) hour.role[role].*member = read_amount(in);
         for (NeedLevel& level : hour.role[role].need) level = {wire::read_f32(in), wire::read_f32(in)};
     }
     if (has_room_for_work(hour) && in.fixed<std::uint16_t>() == work_version) {
