@@ -105,6 +105,9 @@ void Transfer::set_route(const std::string& target) {
     set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     if (!url.tls) return;
     set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+    // Since 8.12, libcurl shares TLS sessions among all transfers. It does not see our certificates, so a
+    // client would resume the session of one with another authority or identity.
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);
     set(CURLOPT_SSL_VERIFYPEER, tls.insecure ? 0L : 1L);
     set(CURLOPT_SSL_VERIFYHOST, tls.insecure ? 0L : 2L);
     for (const CURLoption authorities : {CURLOPT_CAINFO, CURLOPT_CAPATH}) set(authorities, nullptr);
