@@ -296,12 +296,15 @@ std::string Transfer::describe(CURLcode code) const {
         case CURLE_ABORTED_BY_CALLBACK:
         case CURLE_GOT_NOTHING: return "the server closed the connection before responding";
         case CURLE_PARTIAL_FILE: return "the server closed the connection mid-response";
+#if CURL_AT_LEAST_VERSION(8, 6, 0)
+        case CURLE_TOO_LARGE: return "response headers too large";
+#endif
         default: break;
     }
     if (!connected) return "failed to connect: " + detail;
     // A broken chunk also has this code.
     const bool lost =
-        code == CURLE_SEND_ERROR || (code == CURLE_RECV_ERROR && !detail.ends_with("chunked-encoding"));
+        code == CURLE_SEND_ERROR || (code == CURLE_RECV_ERROR && detail.find("chunk") == std::string::npos);
     return (lost ? "connection lost: " : "invalid HTTP/1.1 response: ") + detail;
 }
 
