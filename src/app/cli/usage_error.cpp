@@ -94,7 +94,7 @@ std::optional<std::string> leftover_message(const CLI::App& command) {
 }
 
 // CLI11 prints "--x: Value 0 not in range 1.000000 to 5.000000", with 309 digits for an open range.
-// Other messages are returned unchanged.
+// Newer versions print the range as "[1 - 5]". Other messages are returned unchanged.
 std::string with_readable_range(const CLI::App& command, const std::string& message) {
     constexpr std::string_view before_value = ": Value ";
     constexpr std::string_view before_range = " not in range ";
@@ -104,6 +104,7 @@ std::string with_readable_range(const CLI::App& command, const std::string& mess
     const std::string name = message.substr(0, name_end);
     const CLI::Option* option = command.get_option_no_throw(name);
     std::istringstream range{message.substr(value_end + before_range.size())};
+    if (range.peek() == '[') range.ignore();
     double low = 0.0;
     double high = 0.0;
     std::string to;
