@@ -261,7 +261,8 @@ Result<Node> parse_yaml(std::string_view text) {
     } catch (const Refused& e) {
         return document_failure(e.line(), e.what());
     } catch (const YAML::Exception& e) {
-        return document_failure(line_of(e.mark), e.msg);
+        // After a colon, the library quotes the input, which may be a password.
+        return document_failure(line_of(e.mark), e.msg.substr(0, e.msg.find(": ")));
     } catch (const std::exception& e) {
         return document_failure(1, e.what());
     }

@@ -181,6 +181,10 @@ Result<KubeAccess> read_kubeconfig(const std::string& path) {
         if (!access) return failure("kubeconfig " + path + ": " + access.error().message);
         for (std::string& warning : access->warnings) warning.insert(0, "kubeconfig " + path + ": ");
         return access;
+    } catch (const YAML::ParserException& error) {
+        // After a colon, the library quotes the input, which may be a token.
+        const YAML::Exception unquoted{error.mark, error.msg.substr(0, error.msg.find(": "))};
+        return failure("kubeconfig " + path + ": " + unquoted.what());
     } catch (const YAML::Exception& error) {
         return failure("kubeconfig " + path + ": " + error.what());
     }

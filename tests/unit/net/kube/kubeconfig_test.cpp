@@ -69,6 +69,15 @@ TEST_CASE("kubeconfig: impersonation gets one warning that names its fields") {
     CHECK(warnings[0].starts_with("user 'u': ignoring as, as-uid, as-groups, as-user-extra:"));
 }
 
+TEST_CASE("kubeconfig: a syntax error has its line, and does not quote the token") {
+    const support::TempFolder directory;
+    std::ofstream{directory / "config"} << "users:\n- user: {token: *s3cr3t }\n";
+    const auto access = net::read_kubeconfig(directory / "config");
+    REQUIRE(!access);
+    CHECK(access.error().message.find("line 2") != std::string::npos);
+    CHECK(access.error().message.ends_with("the referenced anchor is not defined"));
+}
+
 TEST_CASE("kubeconfig: empty fields and other users get no warning") {
     CHECK(kubeconfig_warnings("proxy-url: null", "as: null, as-groups: [], as-user-extra: {}").empty());
     CHECK(kubeconfig_warnings("proxy-url: ''", "as: viewer", "anonymous").empty());
