@@ -7,10 +7,10 @@ import sys
 from pathlib import Path
 from typing import IO, Any
 
-from dynamo._core import run_mocker_trace_replay  # type: ignore[import]
-from dynamo._internal.aic import estimate_num_gpu_blocks  # type: ignore[import]
-from dynamo.mocker import MockEngineArgs  # type: ignore[import]
-from dynamo.replay import run_trace_replay  # type: ignore[import]
+from dynamo._core import run_mocker_trace_replay  # type: ignore
+from dynamo._internal.aic import estimate_num_gpu_blocks  # type: ignore
+from dynamo.mocker import MockEngineArgs  # type: ignore
+from dynamo.replay import run_trace_replay  # type: ignore
 
 from .bridge import Bridge
 from .foresight import Foresight
