@@ -146,7 +146,6 @@ class VictoriaMetrics(Labels, unittest.TestCase):
         server = Program("victoria-metrics", f"-storageDataPath={cls.enterClassContext(tempfile.TemporaryDirectory())}",
                          "-retentionPeriod=100y", f"-httpListenAddr={address}")
         cls.addClassCleanup(server.close)
-        server.err.until("starting http server")
         cls.url = "http://" + address
         opener, samples = urllib.request.build_opener(urllib.request.ProxyHandler({})), lines(1000)
 
