@@ -242,3 +242,22 @@ TEST_CASE("dialect: micro-batches of different sizes hide no admissions") {
         started = w.report(0.01, {0, 0, 0.0, 0, 70 - 10 * (i % 2), 100'000}).started;
     CHECK(started == 0.0);
 }
+
+TEST_CASE("dialect: totals that rounding has left below zero count as zero") {
+    constexpr double residue = -1e-30;
+    Dialect dialect{EngineKind::aggregated, Seconds{10.0}};
+    const PassTotals totals{.passes = 100.0,
+                            .seconds = 2.0,
+                            .requests = residue,
+                            .prompt_tokens = residue,
+                            .cached_tokens = residue,
+                            .decodes = 400.0,
+                            .kv_tokens = 400'000.0,
+                            .running = residue};
+    const PassFacts facts = dialect.read({}, totals, 0.0, at_seconds(5.0));
+    CHECK(facts.shape.batch == 4.0);
+    CHECK(facts.started == 0.0);
+    CHECK(facts.shape.tokens == 0.0);
+    CHECK(facts.cached == 0.0);
+    CHECK(facts.running == 0.0);
+}
