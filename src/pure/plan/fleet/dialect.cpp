@@ -95,7 +95,7 @@ double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, dou
 }
 
 PassFacts mean_pass(const PassTotals& t) {
-    const auto capped = [](double n) { return std::min(n, static_cast<double>(largest_count)); };
+    const auto capped = [](double n) { return std::clamp(n, 0.0, static_cast<double>(largest_count)); };
     PassFacts facts;
     facts.averaged = true;
     facts.running = capped(t.running);
