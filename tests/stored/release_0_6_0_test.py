@@ -32,11 +32,14 @@ DAY_S = 86_400
 
 
 class WithCopy(unittest.TestCase):
-    """The copy's files are new, its records end yesterday, and its model was removed an hour ago. Otherwise they would expire."""
+    """The copy's files are new, its records are recent, and its model was removed an hour ago. Otherwise they would expire."""
 
     def setUp(self):
         self.copy = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.later_hours = ledger_records.this_hour() - 24 - EXPECTED["hours"][1]
+        first, last = EXPECTED["hours"]
+        self.later_hours = ledger_records.this_hour() - 24 - last
+        if abs(self.later_hours) < last - first:  # A restart adds the store's decisions to the history, at their original times.
+            self.later_hours = first - last
         if self.later_hours * 12 % BLOCKS == 0:  # A restart writes the outcome of the last decision to its old place.
             self.later_hours -= 1
         self.begin, self.end = (3600 * (hour + self.later_hours) for hour in EXPECTED["hours"])
