@@ -138,7 +138,7 @@ private:
         BatchLimits batch;
         EngineLimits card;
         PoolIndex pool;         // the planner assigns it again after a load
-        bool working = false;   // has run a pass
+        bool working = false;   // has run a pass, and has not left
         bool at_limit = false;  // of slots or KV cache
         double modelled = 1.0;  // its slowdown in the model, copied so that a tick needs no lookup
         double pace = 1.0;      // pass time over that of a typical engine, for about a minute
@@ -189,6 +189,7 @@ private:
     void close_engines(const Work&);
     void track_latency(EngineIndex, const PassFacts&, double seconds, double lasting);
     void track_first_tokens(Engine&, const PassFacts&, double seconds, const Backlog& queue, TimePoint now);
+    void leave_out_departed(std::span<const EngineObservation>, TimePoint newest);
     void find_hot_engines(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now,
                           FleetSummary&);
     [[nodiscard]] bool is_last_of_its_speed(EngineIndex) const;

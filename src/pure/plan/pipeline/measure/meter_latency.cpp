@@ -196,6 +196,7 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
         severe += l.severe ? 1 : 0;
         any_alone = any_alone || l.breach || e.alone_since;
     }
+    if (s.silent > 0 && s.heard_at) leave_out_departed(reports, *s.heard_at);
     s.backlogged = severe;
     if (s.engines <= 1 || !cost_.known) s.slow.reset();
     if (breaching < s.engines) s.cause.reset();
@@ -203,6 +204,16 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
     s.severe = s.breach && severe == s.engines;
     if (any_alone) find_hot_engines(reports, breaching, now, s);
     return s;
+}
+
+// Without discovery, only its silence shows that an engine has left. It counts again with its next pass.
+// The silence is measured against the `newest` report, so that an outage of the bus removes no engine.
+void Meter::leave_out_departed(std::span<const EngineObservation> reports, TimePoint newest) {
+    const Seconds silence = std::max(policy_.engine_silent, policy_.engine_stuck);
+    for (const EngineObservation& report : reports) {
+        if (newest - report.heard_at >= silence && number_of(report.engine) < engines_.size())
+            engines_[number_of(report.engine)].working = false;
+    }
 }
 
 void Meter::find_hot_engines(std::span<const EngineObservation> reports, std::int64_t breaching,
