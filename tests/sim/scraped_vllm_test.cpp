@@ -289,3 +289,21 @@ TEST_CASE("scraped vLLM: a request that misses both targets counts once") {
         CHECK_MESSAGE(std::abs(error / samples) < 0.02, "rate ", scenario.second.rate, ": ", error / samples);
     }
 }
+
+TEST_CASE("scraped vLLM: a full engine that rejects requests has an attainment between two rejections") {
+    const VllmLoad load{.rate = 3.0, .max_held = 9.0};
+    int without_rejections = 0;
+    int unknown = 0;
+    for (const unsigned seed : vllm_seeds) {
+        VllmFleet fleet{1, {.max_num_seqs = 8.0}, seed};
+        fleet.run(61, load);
+        for (int tick = 0; tick < 100; ++tick) {
+            fleet.run(5, load);
+            const MeasuredOutcomes& measured = fleet.last.measured.value();
+            without_rejections += measured.rejected_rps == 0.0 ? 1 : 0;
+            unknown += measured.attainment && fleet.stages().capacity.estimated_attainment ? 0 : 1;
+        }
+    }
+    CHECK(without_rejections > 0);
+    CHECK(unknown == 0);
+}

@@ -24,6 +24,7 @@ struct VllmLoad {
     bool proxied = false;
     double stopped_share = 0.0;   // of the clients end their stream at a random token,
     double stopped_within = 1.0;  // in this first share of the output
+    double max_held = HUGE_VAL;   // an engine that has this many requests rejects more, and counts them
 };
 
 inline PlannerConfig vllm_config(const Capabilities& limits) {
@@ -58,9 +59,14 @@ public:
     void run(int seconds, const VllmLoad& load) {
         const auto uniform = [&] { return (static_cast<double>(random_()) + 0.5) / 4294967296.0; };
         for (int s = 0; s < seconds; ++s) {
+            double rejected = 0.0;
             for (double at = now_; (at -= std::log(uniform()) / load.rate) < now_ + 1.0;) {
                 VllmModel& engine = round_robin ? engines[sent_.size() % engines.size()]
                                                 : *std::ranges::min_element(engines, {}, &VllmModel::held);
+                if (static_cast<double>(engine.held()) >= load.max_held) {
+                    rejected += 1.0;
+                    continue;
+                }
                 const double prompt = std::round(load.prompt * (0.5 + uniform()));
                 const double output = std::round(load.output * (0.5 + uniform()));
                 const bool stops = load.stopped_share > 0.0 && uniform() < load.stopped_share;
@@ -69,6 +75,8 @@ public:
                 sent_.push_back(at);
             }
             now_ += 1.0;
+            if (std::isfinite(load.max_held))
+                feed(UnservedObserved{.window = Seconds{1.0}, .rejected = rejected, .from_engines = true});
             if (fpms) publish();
             for (std::size_t i = 0; !fpms && i < engines.size(); ++i) scrape(i);
         }

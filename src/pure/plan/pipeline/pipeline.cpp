@@ -60,7 +60,7 @@ void Pipeline::explain(const TickStages& stages, const ScheduledTick& scheduled,
     const bool capped =
         std::ranges::any_of(roles_, [&](Role role) { return stages.facts[role].demand.capped; });
     auto& m = result.measured;
-    const bool shows_losses = m && (m->rejected_rps > 0.0 || m->departed >= 1.0);
+    const bool shows_losses = m && (evidence_.has_rejections() || m->departed >= 1.0);
     if (m && capped && !shows_losses && !evidence_.sees_entry(now))
         m->attainment = m->attainment_min = m->attainment_max = std::nullopt;
     for (const Role role : roles_) {

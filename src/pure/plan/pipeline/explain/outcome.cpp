@@ -104,7 +104,7 @@ Stages stages_of(const RoleStages& c, const Cost& cost, const Evidence& evidence
     s.demand.waiting = evidence.waiting(c.facts.tick.role);
     s.demand.rejected_rps = evidence.rejected_rps();
     s.demand.rejected_at_engines = evidence.rejected_at_engines();
-    const bool hidden = c.facts.demand.capped && !s.demand.waiting && !(s.demand.rejected_rps > 0.0);
+    const bool hidden = c.facts.demand.capped && !s.demand.waiting && !evidence.has_rejections();
     if (!hidden) s.capacity.attainment = s.capacity.estimated_attainment = c.facts.capacity.attainment;
     if (measured && measured->attainment) {
         s.capacity.attainment = measured->attainment;

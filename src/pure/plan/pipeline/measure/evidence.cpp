@@ -241,6 +241,11 @@ Bounded Evidence::count_in_time(const Interval& sum) const {
             std::min(prompt.max, requests * fast_share(sum.slow_min))};
 }
 
+bool Evidence::has_rejections() const {
+    return rejected_rps() > 0.0 ||
+           std::ranges::any_of(closed_, [](const Interval& i) { return i.rejected > 0.0; });
+}
+
 std::optional<MeasuredOutcomes> Evidence::measured(TimePoint now) const {
     const bool latency = latency_until_ >= now;
     if (!latency && !rejected_rps() && !waiting_.prefill && !waiting_.decode) return std::nullopt;

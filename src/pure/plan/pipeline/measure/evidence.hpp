@@ -36,6 +36,8 @@ public:
         return std::max(rejected_rps_, engine_rejected_rps_);
     }
     [[nodiscard]] bool rejected_at_engines() const { return engine_rejected_rps_ > rejected_rps_; }
+    // Whether any request was rejected in the window of `measured`. The rate is that of one interval.
+    [[nodiscard]] bool has_rejections() const;
     // Whether the TTFT is measured in front of the engines, and not completed from the length of a queue.
     [[nodiscard]] bool sees_first_tokens(TimePoint now) const { return frontend_until_ >= now; }
     // Whether anything reports what happens to requests before they reach an engine.
