@@ -9,13 +9,14 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from base_rig.figures import table_header, table_row
+from base_rig.figures import Figures, table_header, table_row
 from base_rig.installation import Installation, Unavailable, install, require_programs
 from base_rig.isolation import map_isolated
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHECK_LIMIT_S = 900
 SKIPPED = 77
+WINDOW_ERROR = 0.03  # of the attainment; the planner's window and the client's differ by the requests that are still running
 
 
 class Verdicts:
@@ -35,6 +36,11 @@ class Verdicts:
     def expect_near(self, what: str, value: float | None, truth: float, tolerance: float) -> None:
         self.expect(f"{what} is within {tolerance:.0%}", value is not None and abs(value - truth) <= tolerance * truth,
                     f"{value if value is None else round(value, 2)}, measured {truth:.2f}")
+
+    def expect_attainment_in_range(self, figures: Figures) -> None:
+        (low, high), measured = figures.attainment_range, figures.attainment.measured
+        self.expect("the client's attainment is in the stated range", low - WINDOW_ERROR <= measured <= high + WINDOW_ERROR,
+                    f"{low:.0%} to {high:.0%}, measured {measured:.0%}")
 
     def expect_in_time(self, claim: str, seconds: float = 30) -> None:
         recent = self.load.recent(seconds)

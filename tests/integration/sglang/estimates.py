@@ -19,7 +19,7 @@ class Bounds:
     """A scenario that sets one of these says why in a comment."""
 
     capacity: tuple[float, float] = (0.8, 1.1)  # stated / true
-    attainment_points: tuple[float, float] = (-5, 5)  # stated - measured
+    attainment_points: float | None = 5  # None: the client's attainment must be in the stated range
     rate: float = 0.15
     ttft_ms: float = 0.3  # The client's TTFT includes the router and the HTTP server.
     itl_ms: float = 0.15
@@ -43,8 +43,8 @@ SCENARIOS = {
     "mixed-chunk": Scenario(1.5, engine=Engine(timer=True, mixed_chunk=True)),
     "unstreamed": Scenario(1.2, replace(PLAIN, stream=False)),
     "prefix": Scenario(1.4, replace(PLAIN, isl=6200, shared_prefix=6000), Engine(device=Device(context_token_ms=0.0002))),
-    # A minute has about 12 requests, so one of them is 8 points.
-    "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000, bounds=Bounds(attainment_points=(-9, 9))),
+    # A minute has about 10 requests, and the histograms cannot tell whether those in a target's bucket were in time.
+    "long-prompts": Scenario(0.22, replace(PLAIN, isl=3000), ttft_target_ms=5000, bounds=Bounds(attainment_points=None)),
     # The KV use that the engine reaches is a mean over a few long requests.
     "kv-overload": Scenario(0.6, replace(PLAIN, isl=60, osl=120), Engine(kv_tokens=960, timer=True), always_full=True,
                             bounds=Bounds(capacity=(0.8, 1.15))),
@@ -96,9 +96,12 @@ def compare(scenario: Scenario, rig: Rig) -> None:
     if not scenario.shape.stream:
         expect_total_latency(rig, figures, samples, bounds.itl_ms)
         return
-    low, high = bounds.attainment_points
-    rig.expect(f"attainment is {low:+} to {high:+} points from the client's",
-               low <= 100 * (figures.attainment.stated - figures.attainment.measured) <= high, figures.attainment.cell(".0%"))
+    if bounds.attainment_points is None:
+        rig.expect_attainment_in_range(figures)
+    else:
+        rig.expect(f"attainment is within {bounds.attainment_points} points",
+                   100 * abs(figures.attainment.stated - figures.attainment.measured) <= bounds.attainment_points,
+                   figures.attainment.cell(".0%"))
     if not scenario.engine.fpm:
         rig.expect_near("ttft_ms", figures.ttft_ms.stated, figures.ttft_ms.measured, bounds.ttft_ms)
         rig.expect_near("itl_ms", figures.itl_ms.stated, figures.itl_ms.measured, bounds.itl_ms)
