@@ -414,7 +414,8 @@ class Serve(WithCopy):
 
     def assert_ids_continue(self, planner: Restarted, newest: dict) -> None:
         """Raises the minimum to force a decision that does not depend on the load."""
-        planner.call("POST", f"/v1/decisions/{newest['decision_id']}/complete")
+        # A new leader can list the decisions before it accepts an acknowledgement.
+        until(lambda: planner.call("POST", f"/v1/decisions/{newest['decision_id']}/complete")[0] == 200, "an acknowledgement is accepted")
         inventory = {role: {"ready": newest[role], "expected": newest[role]} for role in ("prefill", "decode") if role in newest}
         if "pools" in newest:
             inventory = {"decode": [{"pool": pool, "ready": count, "expected": count} for pool, count in newest["pools"].items()]}
