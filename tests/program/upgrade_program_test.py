@@ -67,6 +67,14 @@ class Upgrade(unittest.TestCase):
         self.assertEqual(self.replay("--set", "itl=40")["policy"], "classic")
         self.assertEqual(self.replay(*AUTO)["policy"], "pipeline")
 
+    def test_a_rule_switch_that_selects_the_classic_policy_is_named(self) -> None:
+        switch, warning = "policy.load_step=one", "policy.load_step: selects the classic policy"
+        self.assertIn(warning, " ".join(self.replay(*AUTO, "--set", switch)["warnings"]))
+        self.assertNotIn(warning, " ".join(self.replay("--set", switch)["warnings"]), "the journal has the classic policy anyway")
+        words = ("simulate", "sine", "--minutes", "1", "--seeds", "1", "--no-baselines", "--policy", f"other={switch}")
+        simulated = subprocess.run([PROGRAM, *words], capture_output=True, text=True, timeout=100, check=True)
+        self.assertIn(f"--policy other: {warning}", simulated.stderr)
+
     def test_simulate_uses_the_recorded_policy_unless_another_is_set(self) -> None:
         def row(*settings: str) -> dict:
             return self.result("simulate", "sine", "--minutes", "3", "--from", self.journal, "--seeds", "1", *settings)["rows"][0]

@@ -145,6 +145,11 @@ private:
                     "{}: {} does not change the simulated fleet, which all policies share; use --set",
                     origin.place, field));
         }
+        for (const Problem& p : switch_warnings(loaded.config.planner)) {
+            const auto origin = loaded.origins.find(p.field);
+            if (origin != loaded.origins.end() && origin->second.place == "--policy " + policy.name)
+                remarks_.warnings.push_back(origin->second.place + ": " + p.field + ": " + p.message);
+        }
         Contestant c{policy.name, {}};
         c.setup.planner = loaded.config.planner;
         if (std::exchange(c.setup.planner.advisory, false))
