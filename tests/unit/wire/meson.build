@@ -5,7 +5,7 @@ wire_fpm_test_src = files('fpm/fpm_admit_test.cpp', 'fpm/fpm_allocation_test.cpp
   'fpm/fpm_key_scan_test.cpp', 'fpm/fpm_proto_test.cpp', 'trace/fpm_trace_path_test.cpp', 'trace/fpm_trace_reader_test.cpp', 'trace/fpm_trace_test.cpp',
   'base/gzip_test.cpp')
 wire_request_test_src = files('base/date_time_test.cpp', 'trace/request_trace_reader_test.cpp', 'trace/traffic_windows_test.cpp',
-  'trace/request_shapes_test.cpp', 'trace/request_spellings_test.cpp', 'trace/time_extent_test.cpp', 'trace/stock_file_test.cpp')
+  'trace/request_shapes_test.cpp', 'trace/request_spellings_test.cpp', 'trace/time_extent_test.cpp', 'base/text_normalizer_test.cpp', 'trace/stock_file_test.cpp')
 wire_event_plane_test_src = files('plane/broker_url_test.cpp', 'kube/command_words_test.cpp', 'discovery/discovery_key_test.cpp',
   'discovery/discovery_record_test.cpp', 'plane/endpoint_name_test.cpp', 'plane/envelope_json_test.cpp', 'plane/envelope_test.cpp',
   'plane/event_plane_proto_test.cpp', 'kube/graph_names_test.cpp', 'kube/graph_pools_test.cpp', 'discovery/instance_id_test.cpp',

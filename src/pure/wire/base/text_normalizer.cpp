@@ -1,13 +1,16 @@
 #include "wire/base/text_normalizer.hpp"
 
-#include <utility>
+#include <iconv.h>
 
-#include "wire/base/utf8.hpp"
+#include <cerrno>
+#include <utility>
 
 namespace dynaplan::wire {
 
+void TextNormalizer::CloseDecoder::operator()(void* decoder) const { iconv_close(decoder); }
+
 void TextNormalizer::convert(std::string& text, std::size_t from) {
-    if (encoding_ != Encoding::utf8) {
+    if (!is_utf8_) {
         undecoded_.append(text, from);
         text.resize(from);
         if (undecoded_.size() >= 2) decode(text);
@@ -16,28 +19,29 @@ void TextNormalizer::convert(std::string& text, std::size_t from) {
 }
 
 void TextNormalizer::decode(std::string& text) {
-    if (encoding_ == Encoding::unknown) {
-        // Without a byte order mark, the first character must be ASCII text. Damaged logs start with zeros
-        // too.
-        const auto is_ascii = [](char low, char high) { return high == '\0' && low >= '\t' && low <= '~'; };
-        if (undecoded_.starts_with("\xff\xfe") || is_ascii(undecoded_[0], undecoded_[1])) {
-            encoding_ = Encoding::utf16_little;
-        } else if (undecoded_.starts_with("\xfe\xff") || is_ascii(undecoded_[1], undecoded_[0])) {
-            encoding_ = Encoding::utf16_big;
-        } else {
-            encoding_ = Encoding::utf8;
-            text += std::exchange(undecoded_, {});
-        }
+    if (!utf16_ && (undecoded_.starts_with("\xff\xfe") || undecoded_.starts_with("\xfe\xff"))) {
+        iconv_t opened = iconv_open("UTF-8", "UTF-16");
+        if (reinterpret_cast<std::intptr_t>(opened) != -1) utf16_.reset(opened);
     }
-    const std::size_t high = encoding_ == Encoding::utf16_little ? 1 : 0;
-    const auto byte = [this](std::size_t i) -> unsigned { return static_cast<unsigned char>(undecoded_[i]); };
-    std::size_t at = 0;
-    for (; at + 1 < undecoded_.size(); at += 2) {
-        unsigned unit = byte(at + high) << 8U | byte(at + 1 - high);
-        if (unit >= 0xd800 && unit < 0xe000) unit = 0xfffd;  // no number or date needs a surrogate pair
-        append_utf8(text, unit);
+    if (!utf16_) {
+        is_utf8_ = true;
+        text += std::exchange(undecoded_, {});
+        return;
     }
-    undecoded_.erase(0, at);
+    char* in = undecoded_.data();
+    std::size_t in_left = undecoded_.size();
+    std::size_t out_left = 2 * in_left;  // 2 bytes become at most 3
+    text.resize(text.size() + out_left);
+    char* out = text.data() + text.size() - out_left;
+    // Half a surrogate pair is read as a question mark. A character that is cut off waits for the next piece.
+    while (iconv(utf16_.get(), &in, &in_left, &out, &out_left) != 0 && errno == EILSEQ) {
+        in += 2;
+        in_left -= 2;
+        *out++ = '?';
+        --out_left;
+    }
+    text.resize(text.size() - out_left);
+    undecoded_.erase(0, undecoded_.size() - in_left);
 }
 
 // The first line end decides for the whole stream.

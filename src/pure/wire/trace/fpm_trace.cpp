@@ -4,6 +4,7 @@
 
 #include "wire/base/dom_parser.hpp"
 #include "wire/base/json_writer.hpp"
+#include "wire/base/text_normalizer.hpp"
 #include "wire/fpm/fpm_json.hpp"
 #include "wire/fpm/fpm_json_dom.hpp"
 
@@ -161,6 +162,7 @@ std::string describe(TraceLineError error) {
 
 std::string explain_trace_line(TraceLineError error, std::string_view line) {
     if (!error.detail.empty()) return std::string{error.detail};
+    if (line.find('\0') != std::string_view::npos) return "damaged, " + std::string{text_with_zeros};
     DomParser parser;
     dom::object fpm;
     if (error.cause == Cause::bad_fpm &&

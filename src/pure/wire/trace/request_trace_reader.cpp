@@ -40,7 +40,7 @@ std::string_view binary_kind(std::string_view start) {
     if (start.starts_with("PK\x03\x04")) return "an Excel workbook or ZIP archive";
     if (start.starts_with("PAR1")) return "a Parquet file";
     if (start.starts_with("\x28\xb5\x2f\xfd")) return "compressed with zstd";
-    return start.find('\0') != std::string_view::npos ? "binary or UTF-32" : "";
+    return start.find('\0') != std::string_view::npos ? text_with_zeros : "";
 }
 
 // Replaces the cells of the hashes by the blocks.
@@ -280,6 +280,11 @@ private:
         split(text);
     }
 
+    void reject_binary(std::string_view line, std::uint64_t number) {
+        reject(number,
+               "the file is " + std::string{binary_kind(line)} + "; convert it to CSV or JSONL in UTF-8");
+    }
+
     // Titles, comments and export details may precede the header or the first record.
     void search(std::string_view line) {
         const std::uint64_t number = lines_.number();
@@ -289,6 +294,10 @@ private:
         if (continues_document(text)) return resume_document(text);
         if (const auto summary = preamble_.empty() ? explain_summary_text(text) : ""; !summary.empty())
             return reject(number, std::string{summary});
+        // Column names would match in spite of zero bytes between their letters.
+        if (std::cmp_less_equal(number, std::max<std::int64_t>(1, options_.header_line.value_or(0))) &&
+            line.find('\0') != std::string_view::npos)
+            return reject_binary(line, number);
         const bool bracket = starts_json(text);
         const bool is_json = bracket && json_.parse(text);
         if (is_json) {
@@ -300,9 +309,8 @@ private:
             accept(std::move(header), number);
             if (options_.header_line == 0) table_.add_line(line, number);
             return;
-        } else if (const auto kind = binary_kind(line); number == 1 && !kind.empty()) {
-            return reject(number,
-                          "the file is " + std::string{kind} + "; convert it to CSV or JSONL in UTF-8");
+        } else if (number == 1 && !binary_kind(line).empty()) {
+            return reject_binary(line, number);
         } else if (const auto other = explain_other_text(text); !other.empty()) {
             accept(tl::unexpected{LayoutMismatch{2, other}}, number);
         } else {

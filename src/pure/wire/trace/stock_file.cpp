@@ -202,6 +202,8 @@ Result<StockFile> read_stock_file(std::string_view bytes) {
     std::string text{bytes};
     TextNormalizer{}.convert(text, 0);
     if (constexpr std::string_view mark = "\xef\xbb\xbf"; text.starts_with(mark)) text.erase(0, mark.size());
+    if (text.find('\0') < text.find('\n'))
+        return stock_error(1, "the file is " + std::string{text_with_zeros} + "; save it as UTF-8");
     const StockTable table = stock_table(text);
     if (table.lines.empty())
         return stock_error(1, "the file has no rows; write one time and count on each line, such as 3600,4");
