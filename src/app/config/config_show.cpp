@@ -113,10 +113,6 @@ std::string show_config(const LoadedConfig& loaded) {
 
 std::string show_config_json(const LoadedConfig& loaded) { return dumped(config_json(loaded), 2) + "\n"; }
 
-std::string header_config(const LoadedConfig& loaded) {
-    Json config = config_json(loaded)["config"];
-    if (loaded.config.planner.pools.empty()) config.erase("pools");  // earlier releases do not know the field
-    return dumped(config);
-}
+std::string header_config(const LoadedConfig& loaded) { return dumped(config_json(loaded)["config"]); }
 
 }  // namespace dynaplan::app

@@ -40,10 +40,9 @@ std::string explanation_text(const ordered_json& answer, bool stages) {
         const auto found = roles.find(std::string{to_string(role)});
         if (found == roles.end()) continue;
         const ordered_json& about = *found;
-        // An older planner sends only `text`.
-        out += RoleName{mode, role}.prefix() + about.value("conclusion", about.value("text", "")) + "\n";
+        out += RoleName{mode, role}.prefix() + about.value("conclusion", "") + "\n";
         append(about, "findings", "  ");
-        append(about, stages || !about.contains("summary") ? "lines" : "summary", "  ");
+        append(about, stages ? "lines" : "summary", "  ");
     }
     append(answer, "warnings", "warning: ");
     if (answer.value("advisory", false) && !answer.value("measure_only", false))
