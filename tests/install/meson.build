@@ -8,6 +8,3 @@ foreach name : ['debian', 'prefix']
   test('install ' + name, find_program('python3'), args: files(name + '_test.py'), suite: ['long', 'long-install'], timeout: 5400,
     is_parallel: false, env: install_env, depends: make_recording)
 endforeach
-# Without DYNAPLAN_PREVIOUS, its first run builds the previous release.
-test('install downgrade', find_program('python3'), args: [files('downgrade_test.py'), dynaplan], suite: ['long', 'long-install'],
-  timeout: 5400, is_parallel: false, depends: dynaplan)

@@ -1,4 +1,4 @@
-"""Labelled models on a FakeCluster whose planner can be replaced by another release, and a run that stores every format of 0.6.0."""
+"""Labelled models on a FakeCluster whose planner can be restarted, and a run that stores every format."""
 
 import contextlib
 import http.client
