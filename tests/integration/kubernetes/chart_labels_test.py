@@ -1,7 +1,6 @@
 """Where the chart lets labels apply, who can install it, and what an upgrade keeps."""
 
 import json
-import os
 import subprocess
 from typing import Any
 
@@ -193,7 +192,6 @@ class NamespaceAdmin(ReleaseCase):
 
 class ReleasedChart(ReleaseCase):
     def test_an_upgrade_keeps_scaling(self) -> None:
-        """With DYNAPLAN_PREVIOUS, the released chart runs that program, such as a build of 0.5.0."""
         def assert_scales_to(replicas: int) -> None:
             self.shell(f"kubectl annotate --overwrite deployment chat dynaplan/min_endpoint={replicas}")
             until(lambda: self.desired(name="chat") == replicas, f"chat has {replicas} replicas")
@@ -208,7 +206,6 @@ class ReleasedChart(ReleaseCase):
         self.add(self.api, "chat", TARGETS)
         self.add(self.api, "code", TARGETS)
         self.helm("install", {"price": 2.5}, RELEASED_CHART)
-        current, self.dynaplan = self.dynaplan, os.environ.get("DYNAPLAN_PREVIOUS", self.dynaplan)
         self.server = self.run_pod(self.planner_pods()[0], FAST)
         assert_scales_to(2)
         wait_told(self.api, "code", "Accepted")
@@ -218,9 +215,8 @@ class ReleasedChart(ReleaseCase):
         kept = uids()
 
         self.assertNotIn("WARNING", self.run_tool("helm", "upgrade", "dynaplan", CHART, "--reuse-values").stdout)
-        self.assertEqual(self.optional_groups(), OPTIONAL_KINDS.keys())
+        self.assertEqual(self.optional_groups(), set())
         assert_scales_to(3)
-        self.dynaplan = current
         self.restart()
         assert_scales_to(4)
         until(lambda: (self.rows().get("code", {}).get("pause") or {}).get("decode") == 3, "code is still pinned")
@@ -233,6 +229,8 @@ class ReleasedChart(ReleaseCase):
             return self.installed(), [(role["metadata"]["name"], [without_patch_on_pods(rule) for rule in role["rules"]])
                                       for api in (self.api, team) for role in api.items("roles")]
 
+        self.set_optional_kinds(True)
+        self.addCleanup(self.set_optional_kinds, False)
         team = self.team("a")
         for config in (listing("a"), watching(team.namespace), listing("a") | watching(team.namespace), {},
                        {"mode": "agg", "advisory": True, "kubernetes": {"decode_workload": "deploy/a"}}):

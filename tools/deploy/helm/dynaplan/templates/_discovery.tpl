@@ -89,7 +89,7 @@ a gateway or separate roles. With such a setting and a namespace to discover, th
 {{- end }}
 
 {{/*
-Takes the root context, the name of a value in rbac, an API group, and the groups in the installed Role. Not empty if the new Role covers that group.
+Takes the root context, the name of a value in rbac, and an API group. Not empty if the Role covers that group.
 Users can grant only the rights that they hold, and a namespace's admin holds none on a kind that is not installed.
 */}}
 {{- define "dynaplan.coversGroup" -}}
@@ -103,8 +103,6 @@ Users can grant only the rights that they hold, and a namespace's admin holds no
   true
 {{- else -}}
   {{- range $root.Capabilities.APIVersions }}{{ if hasPrefix (print $group "/") . }}true{{ end }}{{ end -}}
-  {{- /* A rule stays, because the program of release 0.5.0 finds no model without it. */ -}}
-  {{- if has $group (last .) }}true{{ end -}}
 {{- end -}}
 {{- end }}
 

@@ -9,9 +9,8 @@
 {{- $kind = "ClusterRole" }}
 {{- $metadata = omit $metadata "namespace" }}
 {{- end }}
-{{- $installed := include "dynaplan.installedGroups" (list $ $namespace) | fromJsonArray }}
 {{- $workloads := dict "deployments" "apps" "statefulsets" "apps" }}
-{{- if include "dynaplan.coversGroup" (list $ "leaderWorkerSets" "leaderworkerset.x-k8s.io" $installed) }}
+{{- if include "dynaplan.coversGroup" (list $ "leaderWorkerSets" "leaderworkerset.x-k8s.io") }}
 {{- $_ := set $workloads "leaderworkersets" "leaderworkerset.x-k8s.io" }}
 {{- end }}
 ---
@@ -31,7 +30,7 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list, watch]
-  {{- if include "dynaplan.coversGroup" (list $ "scaledObjects" "keda.sh" $installed) }}
+  {{- if include "dynaplan.coversGroup" (list $ "scaledObjects" "keda.sh") }}
   - apiGroups: [keda.sh]
     resources: [scaledobjects]
     verbs: [list, watch]
