@@ -96,7 +96,7 @@ class SimulateProgram(unittest.TestCase):
                          {"value": 30, "origin": "setting", "from": "planner.yaml", "change": "--startup"})
 
     def test_a_journal_of_scraped_engines_gives_the_mode_and_the_startup_time(self) -> None:
-        (packed,) = (ROOT / "tests/stored/v10-pipeline-5/scraped-agg/journal").glob("*1.journal.xz")
+        (packed,) = (ROOT / "tests/stored/v10-pipeline-6-gateway/gateway-agg/journal").glob("*1.journal.xz")
         (self.folder / "scraped.journal").write_bytes(lzma.decompress(packed.read_bytes()))
         for words, startup, origin in (((), 6, "measured"), (("--config", '{"startup_time_s": 300}'), 6, "measured"),
                                        (("--set", "startup_time_s=300"), 300, "flag")):

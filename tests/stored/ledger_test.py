@@ -41,6 +41,7 @@ class LedgerVersion1(stored_test.WithCopy):
         with Models(DYNAPLAN, folder, {"": 1}, QUICK) as models:
             models.serve().err.wait_for("Scaling is paused at 3 replicas")
             until(lambda: len(models.fleets[""].engines) == 3, "the pin is applied")
+            until(lambda: json.loads((folder / "decisions/schedules").read_text()).get("pause") == "decode=3", "the pin has its plain form")
 
 
 if __name__ == "__main__":

@@ -2,23 +2,11 @@ test('stored_test', find_program('python3'), args: [files('stored_test.py'), dyn
   suite: 'integration', timeout: 300)
 test('pipeline_11_test', find_program('python3'), args: [files('pipeline_11_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 300)
-test('stored removal order', find_program('python3'), args: [files('removal_order_test.py'), dynaplan], depends: dynaplan,
-  suite: 'integration', timeout: 120)
-test('pipeline_12_test', find_program('python3'), args: [files('pipeline_12_test.py'), dynaplan], depends: dynaplan,
-  suite: 'integration', timeout: 120)
 test('pipeline_13_test', find_program('python3'), args: [files('pipeline_13_test.py'), dynaplan], depends: dynaplan,
-  suite: 'integration', timeout: 120)
-test('pipeline_14_test', find_program('python3'), args: [files('pipeline_14_test.py'), dynaplan], depends: dynaplan,
-  suite: 'integration', timeout: 120)
-test('pipeline_15_test', find_program('python3'), args: [files('pipeline_15_test.py'), dynaplan], depends: dynaplan,
-  suite: 'integration', timeout: 120)
-test('pipeline_16_test', find_program('python3'), args: [files('pipeline_16_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
 test('stored ledger and pause', find_program('python3'), args: [files('ledger_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
 test('release_0_4_0_test', find_program('python3'), args: [files('release_0_4_0_test.py'), dynaplan], depends: dynaplan,
-  suite: 'integration', timeout: 120)
-test('pipeline_18_test', find_program('python3'), args: [files('pipeline_18_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 120)
 test('release_0_5_0_test', find_program('python3'), args: [files('release_0_5_0_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 300)

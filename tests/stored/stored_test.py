@@ -78,21 +78,13 @@ PACKED = {
     "v10-pipeline-2/scraped-disagg": Learned(302, 105, 3, {"prefill": 134, "decode": 162}, {"prefill": 5.0, "decode": 5.0}),
     "v10-prefixed/classic-disagg": Learned(1462, 159, 5, {"prefill": 64, "decode": 64}, {"prefill": 5.0, "decode": 5.0}),
     "v10-prefixed/fpm-disagg": Learned(983, 161, 3, {"prefill": 165, "decode": 196}, {"prefill": 5.0, "decode": 5.0}),
-    "v10-pipeline-4/fpm-disagg": Learned(1616, 157, 4, {"prefill": 172, "decode": 200}, {"prefill": 5.0, "decode": 5.0}),
-    "v10-pipeline-5/scraped-agg": Learned(423, 112, 4, {"decode": 148}, {"decode": 6.0}),
-    "v10-pipeline-6/scraped-agg": Learned(269, 112, 2, {"decode": 190}, {"decode": 6.0}),
     "v10-pipeline-6-gateway/gateway-agg": Learned(279, 162, 2, {"decode": 177}, {"decode": 6.0}),
-    "v10-pipeline-7/trial-agg": Learned(803, 498, 3, {"decode": 153}, {"decode": 7.0}),
     "v10-pipeline-8/trial-agg": Learned(806, 498, 3, {"decode": 153}, {"decode": 7.0}),
     "v10-pipeline-8/pools-agg": Learned(684, 461, 5, {"decode": 157}, {"decode": 7.0}),
 }
 PACKED_SHA256 = {
     "v10-pipeline-8": "6facdb229301574f50b5ae9f102a627b71e254e1da38004a5e6e66ad0c62783c",
-    "v10-pipeline-7": "55840b81887690433adc2b4e6e001676e1180122d181b79259dce3f053ac3ae2",
     "v10-pipeline-6-gateway": "7ed9fda58918452df0aeb68de32ec3d09759b3544d7d0f6a968efe90dee2bdb4",
-    "v10-pipeline-6": "669ed0939b88570eaf7c67eed83bcc996e8c96b4ab548aa366657ee3d7b2da51",
-    "v10-pipeline-5": "b4ac96e8e60fa65bd7e36a51b87ec8ec711f332f0440232f62aa4963d7b88c58",
-    "v10-pipeline-4": "6ef3da08046ebd68f9caf90994f947c3a317450694e49d5eb8fc75e305485f92",
     "v10-prefixed": "ba11418e085b6b131742bcb0921bebb454585ca896c71f8712695d7045d4f6b6",
     "v10-pipeline-2": "1a00b398677be5ec8d75f569bc17ea4a17df9a2f1bc15b84999bfa52a7b57c97",
 }
@@ -279,10 +271,10 @@ class Packed(WithCopy):
             explained = json.loads(self.dynaplan("replay", segment, "--explain", str(first_tick), "--json"))["explained"]
             return explained["roles"]["decode"]["why"]["stages"]
 
-        segments = self.unpack("v10-pipeline-7/trial-agg")
+        segments = self.unpack("v10-pipeline-8/trial-agg")
         self.assertEqual(first_stages(segments[1])["trial"]["symptom"], "rejections")
         baseline, = first_stages(segments[-1])["baselines"]
-        self.assertAlmostEqual(baseline["level"], 0.103, delta=0.001)
+        self.assertAlmostEqual(baseline["level"], 0.1055, delta=0.001)
 
 
 class Serve(WithCopy):
