@@ -335,9 +335,8 @@ std::vector<AppField> service_rows() {
         row<&C::journal, &J::kept_mb>(
             "journal", "kept_mb", {.unit = "MB", .minimum = 1, .maximum = 1e9},
             "Maximum total size of the journal. The oldest segments are deleted first."),
-        row<&C::journal, &J::compress>(
-            "journal", "compress", {},
-            "Compress the journal. false writes format 1, which releases up to 0.4.0 read."),
+        row<&C::journal, &J::compress>("journal", "compress", {},
+                                       "Compress the journal. false writes format 1."),
         row<&C::retention, &RetentionConfig::reports_mb>("retention", "reports_mb",
                                                          {.unit = "MB", .minimum = 0, .maximum = 1e9},
                                                          "Maximum size of the periodic reports, divided "

@@ -44,7 +44,7 @@ std::string values_text(const FieldInfo& f) {
 std::string default_text(const FieldInfo& f, const FieldValue& v) {
     const FieldValue written = written_form(f, v);
     const auto* text = std::get_if<std::string>(&written);
-    if (text != nullptr && text->empty()) return "";
+    if ((text != nullptr && text->empty()) || text_of(written) == "null") return "";
     return code(text_of(written));
 }
 
@@ -81,13 +81,84 @@ std::string default_text(const Row& row) {
     if (row.app != nullptr) return default_text(*row.app, row.app->get(AppConfig{}));
     const std::string ours = planner_default(*row.planner, Preset::dynaplan);
     const std::string theirs = planner_default(*row.planner, Preset::dynamo);
-    return ours == theirs ? ours : ours + " (" + theirs + ")";
+    const auto shown = [](const std::string& text) { return text.empty() ? code("null") : text; };
+    return ours == theirs ? ours : shown(ours) + " (" + shown(theirs) + ")";
 }
 
 std::string row_cells(const Row& row) {
     const bool list = row.list != nullptr;
     return (list ? list_kind(*row.list) : values_text(*row.info())) + " | " + default_text(row) + " | " +
            cell(list ? row.list->help : row.info()->help) + " |\n";
+}
+
+// Fields of one type and default that one description covers.
+struct SharedRow {
+    std::vector<std::string> names;
+    std::string_view help;
+};
+
+const std::vector<SharedRow>& shared_rows() {
+    static const std::vector<SharedRow> shared{
+        {{"prefill_engine_num_gpu", "decode_engine_num_gpu"},
+         "GPUs per replica, if the deployment does not specify them."},
+        {{"capabilities.decode.max_num_seqs", "capabilities.prefill.max_num_seqs"},
+         "Maximum requests per forward pass."},
+        {{"capabilities.decode.max_num_batched_tokens", "capabilities.prefill.max_num_batched_tokens"},
+         "Maximum tokens per forward pass."},
+        {{"capabilities.prefill.context_length", "capabilities.decode.context_length"},
+         "Maximum input plus output length of a request."},
+        {{"capabilities.prefill.max_kv_tokens", "capabilities.decode.max_kv_tokens"},
+         "KV cache capacity of one engine."},
+        {{"prefill_min_endpoint", "decode_min_endpoint"},
+         "Overrides min_endpoint for one role. Not allowed in mode agg."},
+        {{"prefill_max_endpoint", "decode_max_endpoint"},
+         "Overrides max_endpoint for one role. Not allowed in mode agg."},
+        {{"ttft_percentile", "itl_percentile"},
+         "The percentile that must meet the target. null: slo_attainment, or the mean under the classic "
+         "policy."},
+        {{"pause_prefill", "pause_decode"}, "Pause all scaling of that role. Metrics are still collected."},
+        {{"bus.username", "bus.password", "bus.token", "bus.nkey", "bus.credentials_file"},
+         "NATS login. The first that is set applies. Without any, the username and password are `user`."},
+        {{"bus.tls_client_cert", "bus.tls_client_key"}, "Files for a NATS server that verifies clients."},
+        {{"traffic.username", "traffic.password"},
+         "Basic authentication to Prometheus or traffic.scrape_urls."},
+        {{"gateway.waiting_query", "gateway.rejected_rate_query", "gateway.request_rate_query"},
+         "PromQL for the waiting requests, and for the rejected and all requests per second. Each query must "
+         "return one series."},
+        {{"warmup.columns", "warmup.time_unit", "warmup.separator", "warmup.decimal", "warmup.date_order",
+          "warmup.header_line", "warmup.row_seconds"},
+         "Override the [detected layout](traces.md#options) of load_predictor_warmup_trace."},
+        {{"kubernetes.decode_workload", "kubernetes.prefill_workload"},
+         "The workload to scale instead of a graph, as KIND/NAME. Aggregated engines count as decode. The "
+         "kind must have a scale subresource."},
+        {{"discovery.components.prefill", "discovery.components.decode"},
+         "COMPONENT or COMPONENT/ENDPOINT of that role's workers. null: the backend's default component and "
+         "the endpoint generate."},
+        {{"gateway.rejected", "gateway.requests"},
+         "Counters of the requests that were rejected for lack of capacity, and of all requests, in the form "
+         "of gateway.waiting."},
+        {{"scale_requests.max_total_gpus", "scale_requests.min_total_gpus"},
+         "Bounds on the total GPUs of all graphs. -1: none."},
+        {{"etcd.username", "etcd.password"}, "Login for etcd."},
+        {{"etcd.client_cert", "etcd.client_key"}, "Files for an etcd that verifies clients."}};
+    return shared;
+}
+
+// Empty for a field that stands in the row of another.
+std::string table_row(const Row& row) {
+    for (const auto& [names, help] : shared_rows()) {
+        if (std::ranges::count(names, row.path()) == 0) continue;
+        if (names.front() != row.path()) return "";
+        std::string listed;
+        std::string values = values_text(*row.info());
+        for (const std::string& name : names) {
+            listed += (listed.empty() ? "" : "<br>") + names_text(find_row(name));
+            if (values_text(*find_row(name).info()) != values) values.clear();
+        }
+        return "| " + listed + " | " + values + " | " + default_text(row) + " | " + std::string{help} +
+               " |\n";
+    }
+    return "| " + names_text(row) + " | " + row_cells(row);
 }
 
 // The settings that most users need, which it removes from `rows`.
@@ -122,7 +193,7 @@ std::string take_table(std::vector<Row>& rows, const std::vector<std::string>& n
             return name.empty() || name.ends_with('.') ? row.path().starts_with(name) : row.path() == name;
         };
         for (const Row& row : rows) {
-            if (named(row)) out += "| " + names_text(row) + " | " + row_cells(row);
+            if (named(row)) out += table_row(row);
         }
         std::erase_if(rows, named);
     }
@@ -144,9 +215,28 @@ std::string annotation_table() {
     std::string out =
         "The settings of a [labelled workload](../guides/teams.md). A change applies within seconds.\n\n"
         "| Annotation | Description |\n|---|---|\n";
-    for (const AnnotationRow& row : annotation_rows())
-        out += "| " + code(row.name) + " | " + cell(row.help) + " |\n";
-    return out;
+    std::string like_fields;
+    std::string others;
+    for (const AnnotationRow& row : annotation_rows()) {
+        const Row field = find_row(row.name.substr(row.name.find('/') + 1));
+        if (field.found() && row.help == (field.list != nullptr ? field.list->help : field.info()->help)) {
+            like_fields += (like_fields.empty() ? "" : ", ") + code(row.name);
+        } else {
+            others += "| " + code(row.name) + " | " + cell(row.help) + " |\n";
+        }
+    }
+    return out + "| " + like_fields + " | The field of that name. |\n" + others;
+}
+
+std::string default_policy_table() {
+    std::string refused;
+    std::string warned;
+    for (const DefaultPolicySetting& setting : default_policy_settings()) {
+        std::string& names = setting.kind == UnderClassic::warned ? warned : refused;
+        names += (names.empty() ? "" : ", ") + code(std::string{setting.name});
+    }
+    return "| Fields | With the classic policy |\n|---|---|\n| " + refused + " | An error |\n| " + warned +
+           " | A warning |\n";
 }
 
 std::string later_result(const LaterField& f) {
@@ -231,6 +321,7 @@ std::string config_reference() {
             "namespace, such as `{team-a: {max_gpus: 8, weight: 2}}`.\n");
     chapter("Annotations", annotation_table());
     chapter("Fields of Dynamo's planner", dynamo);
+    chapter("Settings that need the default policy", default_policy_table());
     chapter("Rule switches of the classic policy", classic);
     chapter("Unsupported fields", later_table());
     out.pop_back();

@@ -169,7 +169,9 @@ TEST_CASE("schedules: pauses and orders that were stored as ranges are kept, and
     CHECK(rig.schedules.list().body.find("dynaplan/") == std::string::npos);
 
     rig.schedules.configure({}, true);
-    const ScheduleSet set = plan::Planner::load(rig.service.planner().save()).value().schedule();
+    plan::Planner planner{ScheduledRig::settings()};
+    static_cast<void>(planner.step(Event{TimePoint{}, rig.service.planner().schedule()}));
+    const ScheduleSet set = plan::Planner::load(planner.save()).value().schedule();
     CHECK(set.ranges.empty());
     CHECK(set.pause == "decode=2,until=1970-01-12T13:47:00Z");
     CHECK(set.next_pause == "true");
