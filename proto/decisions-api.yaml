@@ -1006,6 +1006,10 @@ components:
         advised_gpu_hours: {type: number, nullable: true, description: Had the planner scaled in the advisory hours.}
         advised_cost: {type: number, nullable: true}
         advised_attainment: {type: number, nullable: true}
+        advised_startup:
+          type: object
+          description: The startup time of the advice. It is measured if others started a replica. Absent in the total, and without advisory hours.
+          properties: {seconds: {type: number}, measured: {type: boolean}}
         what_if:
           type: array
           description: Had the planner scaled with another setting or startup time.

@@ -5,8 +5,6 @@
 namespace dynaplan::backtest {
 
 void Series::add(const Block& block, Control control, std::size_t merging) {
-    attainment = block.terms.attainment;
-    startup_s = block.terms.startup_s;
     Point point{.step = {}, .role = block.terms.role};
     for (std::size_t i = 0; i < block.steps.size(); ++i) {
         if (const Step& step = block.steps[i]; step.control == control && step.seconds > 0.0) {
@@ -17,6 +15,8 @@ void Series::add(const Block& block, Control control, std::size_t merging) {
             }
             point.step = merged(point.step, step);
             end = begin + step_s;
+            attainment = block.terms.attainment;
+            startup_s = block.terms.startup_s;
         }
         if ((i + 1) % merging != 0 && i + 1 < block.steps.size()) continue;
         if (point.step.seconds > 0.0) points.push_back(point);

@@ -11,6 +11,18 @@ namespace {
 constexpr double day_s = 86'400.0;
 constexpr auto blocks_per_hour = static_cast<std::int64_t>(ledger::hour_s / backtest::block_s);
 
+// The time of these hours in which this party sized the fleet, as far as the history has it.
+double seconds_under(backtest::Control control, const ledger::Hours& hours,
+                     const backtest::History& history) {
+    double seconds = 0.0;
+    for (const auto& [index, block] : history) {
+        if (!hours.contains(index / blocks_per_hour)) continue;
+        for (const backtest::Step& step : block.steps)
+            seconds += step.control == control ? step.seconds : 0.0;
+    }
+    return seconds;
+}
+
 }  // namespace
 
 bool is_under_a_day(double seconds) {
@@ -19,10 +31,10 @@ bool is_under_a_day(double seconds) {
 }
 
 PeriodSeries::PeriodSeries(const ledger::Hours& hours, const backtest::History& history,
-                           backtest::Control control) {
-    constexpr double fine_days = 2.0;  // a longer period has enough peaks in steps of a minute
+                           backtest::Control control, Detail detail) {
+    constexpr double fine_days = 2.0;
     const std::size_t merging =
-        static_cast<double>(history.size()) * backtest::block_s > fine_days * day_s ? 4 : 1;
+        detail == Detail::by_length && seconds_under(control, hours, history) > fine_days * day_s ? 4 : 1;
     constexpr std::size_t many_hours = 1000;  // their peaks differ more than the minutes of one hour do
     const std::size_t coarse_points = hours.size() > many_hours ? 2 : 12;
     const backtest::Terms last = history.empty() ? backtest::Terms{} : history.rbegin()->second.terms;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <vector>
 
 #include "backtest/shadow_fleet.hpp"
@@ -12,10 +13,16 @@ namespace dynaplan::estimate {
 // The first and the last minutes of a day can be missing.
 [[nodiscard]] bool is_under_a_day(double seconds);
 
+enum class Detail : std::uint8_t {
+    every_step,  // the default policy reacts within a minute, and misses more in longer steps
+    by_length    // a series of more than two days has enough peaks in steps of a minute
+};
+
 class PeriodSeries {
 public:
     // An hour of the planner that the history does not have gets coarse points.
-    PeriodSeries(const ledger::Hours&, const backtest::History&, backtest::Control);
+    PeriodSeries(const ledger::Hours&, const backtest::History&, backtest::Control,
+                 Detail = Detail::by_length);
 
     [[nodiscard]] const backtest::Series& series() const { return series_; }
     // The ledger's sums, of each hour as much as the series has of it.

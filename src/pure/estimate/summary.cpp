@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "core/text.hpp"
+#include "estimate/observed_startup.hpp"
 
 namespace dynaplan::estimate {
 
@@ -53,8 +54,7 @@ std::optional<Comparison> sum_of(const Summary& a, const Summary& b,
 std::vector<Comparison> comparisons_if(const std::vector<WhatIf>& what_ifs, const Series& compared,
                                        const Series& advised, const ledger::Totals& totals) {
     const double seconds = compared.seconds() + advised.seconds();
-    if (what_ifs.empty() || seconds <= 0.0)
-        return std::vector<Comparison>(what_ifs.size(), as_it_was(totals));
+    if (seconds <= 0.0) return std::vector<Comparison>(what_ifs.size(), as_it_was(totals));
     std::vector<backtest::Alternative> sums(what_ifs.size());
     for (const Series* real : {&compared, &advised}) {
         if (real->points.empty()) continue;
@@ -127,9 +127,8 @@ Summary summarize(const ledger::Hours& hours, const backtest::History& history,
             summary.priced_tokens += hour.totals.tokens * hour.totals.priced_s / hour.totals.seconds;
     }
     const PeriodSeries scaled{hours, history, Control::planner};
-    const PeriodSeries by_others{hours, history, Control::others};
     const Series& compared = scaled.series();
-    const Series& advised = by_others.series();
+    Series advised = PeriodSeries{hours, history, Control::others, Detail::every_step}.series();
     summary.compared_s = compared.seconds();
     summary.advised_s = advised.seconds();
     if (!history.empty()) summary.setting = compared.attainment;
@@ -144,12 +143,18 @@ Summary summarize(const ledger::Hours& hours, const backtest::History& history,
         if (summary.saving) summary.saving->reliable = summary.is_reliable();
     }
     if (!advised.points.empty()) {
+        const std::optional<double> observed_s = observed_startup_s(advised);
+        advised.startup_s = observed_s.value_or(advised.startup_s);
+        summary.advised_startup = {advised.startup_s, observed_s.has_value()};
         const Comparison& advice =
             summary.advice.emplace(comparison_of(backtest::advice_of(advised), summary.totals));
         if (advice.attainment < advised.attainment) summary.marks.insert(Mark::advice_below_setting);
         if (is_under_a_day(summary.advised_s)) summary.marks.insert(Mark::advice_too_short);
     }
-    summary.what_ifs = comparisons_if(what_ifs, compared, advised, summary.totals);
+    if (!what_ifs.empty())
+        summary.what_ifs = comparisons_if(
+            what_ifs, PeriodSeries{hours, history, Control::planner, Detail::every_step}.series(), advised,
+            summary.totals);
     const double noticed_s = marked_share * summary.totals.seconds;
     if (summary.advised_s > noticed_s) summary.marks.insert(Mark::advisory);
     if (PeriodSeries{hours, history, Control::operator_order}.series().seconds() > noticed_s)

@@ -37,6 +37,12 @@ struct Comparison {
     double requests = 0.0;  // weigh the attainment in a sum
 };
 
+// The startup time with which the advice was priced.
+struct AdvisedStartup {
+    double seconds = 0.0;
+    bool is_measured = false;  // on the starts of the other autoscaler
+};
+
 struct Summary {
     ledger::Totals totals{};
     double priced_tokens = 0.0;
@@ -51,6 +57,7 @@ struct Summary {
     std::set<Mark> marks{};
     // Empty in a sum of deployments.
     std::optional<double> setting{};
+    std::optional<AdvisedStartup> advised_startup{};
     std::optional<backtest::Baselines> baselines{};
     std::optional<ChosenBaseline> chosen{};  // of the saving
 

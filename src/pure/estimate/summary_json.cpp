@@ -81,6 +81,14 @@ std::string note_of(Mark mark, const Summary& summary) {
     return {};
 }
 
+std::string startup_note(const AdvisedStartup& startup) {
+    const std::string time = "a startup time of " + wire::brief(startup.seconds) + " s";
+    return startup.is_measured
+               ? "the advice has " + time + ", as measured on the replicas that others started"
+               : "no start was seen in advisory mode, so the advice assumes " + time +
+                     "; try yours with --if-startup-time";
+}
+
 // New keys come last, because their order is that of the columns in CSV files.
 void write_summary(wire::JsonWriter& w, const Summary& summary, double length_s) {
     constexpr double million = 1e6;
@@ -169,8 +177,13 @@ void UsageJson::add(const std::string& deployment, const Excerpt& excerpt) {
     write_what_ifs(w_, summary, period_.what_ifs);
     write_settings(w_, summary.baselines.value_or(backtest::Baselines{}));
     write_chosen_baseline(w_, summary.chosen);
+    if (const auto& startup = summary.advised_startup) {
+        w_.key("advised_startup").begin_object().member("seconds", startup->seconds);
+        w_.member("measured", startup->is_measured).end_object();
+    }
     w_.key("notes").begin_array();
     for (const Mark mark : summary.marks) w_.value(note_of(mark, summary));
+    if (summary.advised_startup) w_.value(startup_note(*summary.advised_startup));
     if (!excerpt.running) w_.value("this planner does not run the model now");
     w_.end_array().key("warnings").begin_array();
     for (const std::string& warning : excerpt.warnings) w_.value(warning);
