@@ -86,7 +86,7 @@ class RealPrometheus(Estimate):
         lines = outputs[0].splitlines()
         self.assertIn(lines[0].split(), [line.split() for line in text.splitlines()])
         self.assertIn("\n".join(lines[5:7]), text)
-        self.assertRegex(lines[1], r"^chat +7 +1000 +50 +2016 at 99.6% +\d+ at [\d.]+% +\d+% to \d+% +high$")
+        self.assertRegex(lines[1], r"^chat +7 +1000 +50 +2016 at 99.6% +\d+ at [\d.]+% +about \d+% \(\d+% to \d+%\) +high$")
         self.assertIn("chat: counted 6 replicas of 2 GPUs, by the label pod.", lines)
 
     def test_the_fleet_is_read_exactly_and_the_advice_is_near_what_the_load_needs(self) -> None:

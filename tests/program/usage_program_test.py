@@ -278,6 +278,12 @@ class Saving(UsageCase):
             self.assertIn(f"as before: {name} ", done.stdout)
             self.assertRegex(done.stderr, warning)
 
+    def test_a_baseline_in_doubt_shows_its_likely_figure_and_its_range(self) -> None:
+        self.write_takeover("chat")
+        ledger_records.write_baselines(self.folder / "journal" / "chat.ledger", ledger_records.baselines((0.5, 300, 12, 12)))
+        self.assertRegex(self.offline("usage", "--journal", "journal").stdout,
+                         r"about 576 \(4\d\d to 576\) at 99% +288 at 99% +about 288 \(1\d\d to 288\) ")
+
     def test_advice_after_earlier_scaling_is_not_what_ran_before(self) -> None:
         self.write_takeover("chat")
         with (self.folder / "journal" / "chat.ledger").open("r+b") as ledger:

@@ -57,6 +57,8 @@ public:
         if (attainment())
             e.actual_attainment = {std::max(0.0, 1.0 - ttft_.late().max - itl_.late().max),
                                    1.0 - std::max(ttft_.late().min, itl_.late().min)};
+        e.attainment_overlap =
+            std::min({ttft_.late().min, itl_.late().min, 1.0 - ttft_.late().min, 1.0 - itl_.late().min});
         e.doubts = doubts_of(e);
         return e;
     }
@@ -278,15 +280,30 @@ std::optional<Range> Estimate::saving() const {
                  1.0 - advised_gpu_hours.least / actual->gpu_hours};
 }
 
-Confidence Estimate::confidence() const {
+Confidence confidence_with(Doubt doubt) {
+    if (doubt <= Doubt::always_late) return Confidence::none;
+    if (doubt <= Doubt::below_setting) return Confidence::low;
+    return doubt <= Doubt::itl_per_token ? Confidence::medium : Confidence::high;
+}
+
+double widest_range_above(Confidence confidence) {
     constexpr double narrow_share = 0.2;
     constexpr double wide_share = 0.35;
-    const Doubt worst = doubts.empty() ? Doubt::gpus_assumed : *doubts.begin();
+    return confidence == Confidence::medium ? narrow_share : wide_share;
+}
+
+Confidence Estimate::confidence_of_range() const {
     const std::optional<Range> range = saving();
-    if (worst <= Doubt::always_late || !range) return Confidence::none;
-    const double width = range->most - range->least;
-    if (worst <= Doubt::below_setting || width > wide_share) return Confidence::low;
-    return worst <= Doubt::itl_per_token || width > narrow_share ? Confidence::medium : Confidence::high;
+    if (!range) return Confidence::none;
+    for (const Confidence level : {Confidence::low, Confidence::medium}) {
+        if (range->most - range->least > widest_range_above(level)) return level;
+    }
+    return Confidence::high;
+}
+
+Confidence Estimate::confidence() const {
+    return std::min(confidence_of_range(),
+                    doubts.empty() ? Confidence::high : confidence_with(*doubts.begin()));
 }
 
 Estimate estimate_of(const engines::EngineHistory& history, const EstimateSettings& settings) {

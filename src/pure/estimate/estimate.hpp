@@ -48,6 +48,10 @@ std::string_view to_string(Doubt);
 
 enum class Confidence : std::uint8_t { none, low, medium, high };
 std::string_view to_string(Confidence);
+// The most that this doubt allows.
+[[nodiscard]] Confidence confidence_with(Doubt);
+// The widest range of a saving that has a confidence above this one.
+[[nodiscard]] double widest_range_above(Confidence);
 
 struct Range {
     double least = 0.0;
@@ -92,6 +96,7 @@ struct Estimate {
     double over_seen = 1.0;  // the capacity of a replica over the most that one has carried
     std::optional<FleetFigures> actual{};
     std::optional<Range> actual_attainment{};  // as far as the buckets of the histograms tell
+    double attainment_overlap = 0.0;  // the part of that range that requests which miss both targets cause
     std::optional<FleetFigures> advised{};
     Range advised_gpu_hours{};
     std::vector<FleetFigures> what_ifs{};
@@ -101,7 +106,9 @@ struct Estimate {
 
     // Shares of today's GPU-hours. Empty without an estimate.
     [[nodiscard]] std::optional<Range> saving() const;
-    // By the width of that range, and by the doubts.
+    // The most that the width of that range allows.
+    [[nodiscard]] Confidence confidence_of_range() const;
+    // The lowest that the range and the doubts allow.
     [[nodiscard]] Confidence confidence() const;
 };
 

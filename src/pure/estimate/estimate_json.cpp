@@ -45,7 +45,10 @@ void write_figures(wire::JsonWriter& w, const Estimate& e, const EstimateSetting
     write_range(w, "advised_gpu_hours", e.advised ? std::optional{e.advised_gpu_hours} : std::nullopt);
     write_range(w, "saved_gpu_hours_ratio", e.saving());
     w.member("saving_is_bound", e.doubts.contains(Doubt::capacity_bound));
-    w.member("confidence", to_string(e.confidence())).key("what_if").begin_array();
+    w.member("saving", saving_text(e)).member("confidence", to_string(e.confidence()));
+    w.key("confidence_causes").begin_array();
+    for (const std::string_view cause : confidence_causes(e)) w.value(cause);
+    w.end_array().key("what_if").begin_array();
     for (std::size_t i = 0; i < settings.what_ifs.size(); ++i) {
         settings.what_ifs[i].write_members(w.begin_object());
         write_fleet(w, "", i < e.what_ifs.size() ? std::optional{e.what_ifs[i]} : std::nullopt);
@@ -127,7 +130,7 @@ std::string estimate_json(std::span<const Estimate> all, const EstimateSettings&
         w.key("marks").begin_array();
         for (const Doubt doubt : e.doubts) w.value(to_string(doubt));
         w.end_array().key("notes").begin_array();
-        for (const Doubt doubt : e.doubts) w.value(note_of(doubt, e));
+        for (const std::string& note : notes_of(e)) w.value(note);
         w.end_array().key("warnings").begin_array();
         for (const std::string& warning : e.warnings) w.value(warning);
         w.end_array().end_object();

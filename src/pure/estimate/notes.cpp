@@ -21,20 +21,6 @@ std::string role_text(const CountedRole& role, const std::string& kind) {
     return text;
 }
 
-}  // namespace
-
-std::string label_of(const Estimate& e, std::span<const Estimate> all) {
-    const auto differs_in = [&](std::string Estimate::*part) {
-        return std::ranges::any_of(
-            all, [&](const Estimate& other) { return other.model == e.model && other.*part != e.*part; });
-    };
-    std::string label;
-    for (const auto part : {&Estimate::cluster, &Estimate::name_space, &Estimate::group}) {
-        if (differs_in(part) && !(e.*part).empty()) label.append(e.*part).append(":");
-    }
-    return label + (e.model.empty() ? "(unnamed)" : e.model);
-}
-
 std::string note_of(Doubt doubt, const Estimate& e) {
     switch (doubt) {
         case Doubt::unreadable: return "its metrics could not be read; see the warning";
@@ -66,6 +52,89 @@ std::string note_of(Doubt doubt, const Estimate& e) {
         case Doubt::gpus_assumed: return "assumed 1 GPU for each replica; set --gpus-per-replica";
     }
     return {};
+}
+
+// Whether something that allows only this confidence is why the estimate's is low or medium.
+bool is_cause(Confidence allowed, const Estimate& e) {
+    return allowed == e.confidence() && (allowed == Confidence::low || allowed == Confidence::medium);
+}
+
+// Rounded down, like the attainments of the table.
+std::string share_text(double share) {
+    constexpr double per_mille = 1000.0;
+    constexpr double rounding = 1e-6;
+    return wire::percent(std::floor(per_mille * share + rounding) / per_mille);
+}
+
+// Empty if today's attainment is known closely enough.
+std::string attainment_note(const Estimate& e) {
+    constexpr double noticed_share = 0.005;
+    const Range range = e.actual_attainment.value_or(Range{});
+    const double width = range.most - range.least;
+    if (width < noticed_share) return {};
+    std::string causes;
+    for (const auto& [part, cause] :
+         {std::pair{width - e.attainment_overlap, "a target lies inside a bucket of its histogram"},
+          {e.attainment_overlap,
+           "the histograms do not show whether the same requests missed both targets"}}) {
+        if (part >= noticed_share / 2.0) causes.append(causes.empty() ? "" : ", and ").append(cause);
+    }
+    return causes + ", so today's attainment may be " + share_text(range.least) + " to " +
+           share_text(range.most);
+}
+
+}  // namespace
+
+std::string label_of(const Estimate& e, std::span<const Estimate> all) {
+    const auto differs_in = [&](std::string Estimate::*part) {
+        return std::ranges::any_of(
+            all, [&](const Estimate& other) { return other.model == e.model && other.*part != e.*part; });
+    };
+    std::string label;
+    for (const auto part : {&Estimate::cluster, &Estimate::name_space, &Estimate::group}) {
+        if (differs_in(part) && !(e.*part).empty()) label.append(e.*part).append(":");
+    }
+    return label + (e.model.empty() ? "(unnamed)" : e.model);
+}
+
+// The range is rounded outward. It is a loss only if all of it is.
+std::string saving_text(const Estimate& e) {
+    constexpr double rounding = 1e-6;
+    const std::optional<Range> range = e.saving();
+    if (!range || !e.actual || !e.advised) return {};
+    const auto percent = [](double value) { return std::to_string(std::llround(value)) + "%"; };
+    const double likely = 100.0 * (1.0 - e.advised->gpu_hours / e.actual->gpu_hours);
+    const double low = std::floor(100.0 * range->least + rounding);
+    const double high = std::ceil(100.0 * range->most - rounding);
+    if (range->most - range->least < rounding)
+        return std::llround(likely) < 0 ? "loss of " + percent(-likely) : percent(likely);
+    if (high < 0.0)
+        return "loss of about " + percent(-likely) + " (" + percent(-high) + " to " + percent(-low) + ")";
+    const bool is_bound = e.doubts.contains(Doubt::capacity_bound) && low >= 0.0;
+    return "about " + percent(likely) + " (" +
+           (is_bound ? "at least " + percent(low) : percent(low) + " to " + percent(high)) + ")";
+}
+
+std::vector<std::string_view> confidence_causes(const Estimate& e) {
+    std::vector<std::string_view> causes;
+    for (const Doubt doubt : e.doubts) {
+        if (is_cause(confidence_with(doubt), e)) causes.push_back(to_string(doubt));
+    }
+    if (is_cause(e.confidence_of_range(), e)) causes.emplace_back("wide_range");
+    return causes;
+}
+
+std::vector<std::string> notes_of(const Estimate& e) {
+    const std::string lowered = "the confidence is " + std::string{to_string(e.confidence())} + ": ";
+    std::vector<std::string> notes;
+    notes.reserve(e.doubts.size());
+    for (const Doubt doubt : e.doubts)
+        notes.push_back((is_cause(confidence_with(doubt), e) ? lowered : "") + note_of(doubt, e));
+    if (is_cause(e.confidence_of_range(), e))
+        notes.push_back(lowered + "the range of the saving is over " +
+                        wire::brief(100.0 * widest_range_above(e.confidence())) + " points wide");
+    if (std::string note = attainment_note(e); !note.empty()) notes.push_back(std::move(note));
+    return notes;
 }
 
 std::string counted_text(const Estimate& e) {

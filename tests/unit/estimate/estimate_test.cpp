@@ -38,6 +38,8 @@ struct Engines {
     std::function<double(std::size_t)> slowness = [](std::size_t) { return 1.0; };
     std::size_t steps = 7 * day;
     double slots = 256.0;
+    double ttft_deviation = 0.3;
+    std::optional<double> hpa_target{};  // an HPA keeps its engines at most this busy, under the same load
 
     static std::function<double(std::size_t)> daily(double peak) {
         return [peak](std::size_t i) {
@@ -50,18 +52,20 @@ struct Engines {
         h.role.decode.replica_gpus = 1.0;
         for (std::size_t i = 0; i < steps; ++i) {
             const double most = slots / (slots + outputs * fixed_s / request_s);
-            const double work = std::min(busy(i), most);
-            const double rps = 4.0 * work / request_s;
+            const double replicas = hpa_target ? std::ceil(4.0 * busy(i) / *hpa_target) : 4.0;
+            const double offered = busy(i) * (4.0 / replicas);
+            const double work = std::min(offered, most);
+            const double rps = replicas * work / request_s;
             const double itl = slowness(i) * fixed_s / (1.0 - work);
-            const double waiting = busy(i) > most ? 40.0 : 0.0;
-            h.role.decode.steps.push_back({.replicas = 4.0,
+            const double waiting = offered > most ? 40.0 : 0.0;
+            h.role.decode.steps.push_back({.replicas = replicas,
                                            .requests = rps,
                                            .prompt_tokens = 500.0 * rps,
                                            .decodes = outputs * rps,
                                            .decoding = outputs * rps * itl,
                                            .waiting = waiting});
             h.ttft.push_back({log_normal({250.0, 500.0, 1000.0, 2500.0, 5000.0},
-                                         100.0 + 2000.0 * itl + 200.0 * waiting, 0.3)});
+                                         100.0 + 2000.0 * itl + 200.0 * waiting, ttft_deviation)});
             h.itl.push_back({log_normal({10.0, 25.0, 50.0, 75.0, 100.0}, 1000.0 * itl, 0.05)});
         }
         return h;
@@ -77,6 +81,14 @@ struct Engines {
 };
 
 double cost_of(const Estimate& e) { return e.advised.value_or(FleetFigures{}).gpu_hours; }
+
+nlohmann::json row_of(const Estimate& e) {
+    return nlohmann::json::parse(estimate_json({&e, 1}, {}, {})).at("models").at(0);
+}
+
+bool has_note(const Estimate& e, const std::string& part) {
+    return row_of(e).at("notes").dump().find(part) != std::string::npos;
+}
 
 }  // namespace
 
@@ -109,6 +121,58 @@ TEST_CASE(
     CHECK(e.actual.value_or(FleetFigures{}).attainment > 0.999);
     CHECK(e.actual_attainment.value_or(Range{}).least < 0.99);
     CHECK(e.actual_attainment.value_or(Range{}).most == doctest::Approx(1.0));
+}
+
+TEST_CASE("the note on today's attainment names what leaves it open") {
+    const std::string bucket = "a target lies inside a bucket";
+    const std::string overlap = "whether the same requests missed both targets";
+    const auto estimated = [](double ttft_s, double itl_s) {
+        return estimate_of(Engines{.busy = Engines::daily(0.63), .ttft_deviation = 1.0}.history(),
+                           {.ttft_s = ttft_s, .itl_s = itl_s});
+    };
+    const auto causes = [&](const Estimate& e) {
+        return std::pair{has_note(e, bucket), has_note(e, overlap)};
+    };
+    CHECK(causes(estimated(0.5, 0.025)) == std::pair{false, true});
+    CHECK(causes(estimated(5.0, 0.035)) == std::pair{true, false});
+    CHECK(causes(estimated(0.35, 0.025)) == std::pair{true, true});
+    CHECK(causes(estimated(0.5, 0.075)) == std::pair{false, false});
+}
+
+TEST_CASE("the notes say what lowered the confidence") {
+    const Estimate wide{.doubts = {Doubt::under_a_week},
+                        .actual = FleetFigures{100.0},
+                        .advised = FleetFigures{70.0},
+                        .advised_gpu_hours = {60.0, 100.0}};
+    CHECK(row_of(wide)["confidence_causes"] == nlohmann::json{"wide_range"});
+    CHECK(has_note(wide, "the confidence is low: the range of the saving is over"));
+    CHECK(has_note(wide, "\"less than a week"));
+
+    Estimate narrow = wide;
+    narrow.advised_gpu_hours = {65.0, 75.0};
+    CHECK(has_note(narrow, "the confidence is medium: less than a week"));
+    narrow.doubts.insert(Doubt::overloaded);
+    CHECK(row_of(narrow)["confidence_causes"] == nlohmann::json{"overloaded"});
+    CHECK(has_note(narrow, "the confidence is low: its engines had queues"));
+    narrow.doubts = {Doubt::gpus_assumed};
+    CHECK(!has_note(narrow, "confidence"));
+}
+
+TEST_CASE("the saving is the likely one with its range, and a loss only if all of the range is") {
+    const auto text_of = [](double likely, Range range, std::set<Doubt> doubts = {}) {
+        return row_of({.doubts = std::move(doubts),
+                       .actual = FleetFigures{100.0},
+                       .advised = FleetFigures{likely},
+                       .advised_gpu_hours = range})
+            .value("saving", "");
+    };
+    CHECK(text_of(70.2, {61.5, 92.5}) == "about 30% (7% to 39%)");
+    CHECK(text_of(56.0, {20.0, 93.0}, {Doubt::capacity_bound}) == "about 44% (at least 7%)");
+    CHECK(text_of(103.0, {90.0, 112.0}) == "about -3% (-12% to 10%)");
+    CHECK(text_of(112.0, {105.0, 120.0}) == "loss of about 12% (5% to 20%)");
+    CHECK(text_of(25.0, {25.0, 25.0}) == "75%");
+    CHECK(text_of(100.0 / 3.0, {100.0 / 3.0, 100.0 / 3.0}) == "67%");
+    CHECK(text_of(200.0, {200.0, 200.0}) == "loss of 100%");
 }
 
 TEST_CASE("the range widens, and the confidence falls, with the distance from what a replica has carried") {

@@ -1,6 +1,5 @@
 #include "app/cli/operate/command_estimate.hpp"
 
-#include <cmath>
 #include <ctime>
 
 #include <fmt/format.h>
@@ -59,43 +58,17 @@ std::string figures_text(const ordered_json& row, const std::string& prefix) {
     return figure_text(hours) + (attainment ? " at " + share_text(attainment) : "");
 }
 
-// The range is rounded outward. It is a loss only if all of it is.
-std::string saved_text(const ordered_json& row) {
-    constexpr double rounding = 1e-6;
-    const std::optional<double> least = number_at(row, "saved_gpu_hours_ratio_min");
-    const std::optional<double> most = number_at(row, "saved_gpu_hours_ratio_max");
-    if (!least || !most) return "-";
-    const auto low = std::llround(std::floor(100.0 * *least + rounding));
-    const auto high = std::llround(std::ceil(100.0 * *most - rounding));
-    if (row.value("saving_is_bound", false) && low >= 0 && high > low)
-        return fmt::format("at least {}%", low);
-    const auto range = [](long long from, long long to) {
-        return from == to ? fmt::format("{}%", to) : fmt::format("{}% to {}%", from, to);
-    };
-    return high < 0 ? "loss of " + range(-high, -low) : range(low, high);
-}
-
-// A target inside a bucket of a histogram leaves the attainment open.
-std::string attainment_note(const ordered_json& row) {
-    constexpr double noticed_share = 0.005;
-    const std::optional<double> least = number_at(row, "attainment_min");
-    const std::optional<double> most = number_at(row, "attainment_max");
-    if (most.value_or(0.0) - least.value_or(0.0) < noticed_share) return {};
-    return fmt::format(
-        "a target lies inside a bucket of its histogram, so today's attainment may be {} to {}",
-        share_text(least), share_text(most));
-}
-
 TextRow estimate_row(const std::string& name, const ordered_json& row) {
     constexpr double day_h = 24.0;
     const std::optional<double> hours = number_at(row, "hours");
+    const std::string saving = row.value("saving", "");
     TextRow cells{name,
                   figure_text(hours ? std::optional{*hours / day_h} : std::nullopt),
                   figure_text(number_at(row, "ttft_ms")),
                   figure_text(number_at(row, "itl_ms")),
                   figures_text(row, ""),
                   figures_text(row, "advised_"),
-                  saved_text(row),
+                  saving.empty() ? "-" : saving,
                   row.value("confidence", "")};
     for (const ordered_json& entry : row.at("what_if")) cells.push_back(figures_text(entry, ""));
     return cells;
@@ -122,7 +95,6 @@ estimate::EstimateTable estimate_table(const ordered_json& all, const EstimateOp
     for (const ordered_json& row : all.at("models")) {
         rows.push_back(estimate_row(row.value("label", ""), row));
         counted.add(row.value("counted", ""), row.value("label", ""));
-        notes.add(attainment_note(row), row.value("label", ""));
         for (const std::string& note : row.value("notes", std::vector<std::string>{}))
             notes.add(note, row.value("label", ""));
     }

@@ -73,9 +73,14 @@ TextRow compared_cells(const ordered_json& row, const std::string& unit) {
         return figure_text(std::abs(baseline - *real) < rounding * baseline ? 0.0 : baseline - *real);
     };
     const std::string mark = row.value("saving_reliable", true) ? "" : " *";
-    if (low < high)
-        return {figure_text(low) + " to " + figure_text(high), figure_text(real),
-                less_real(low) + " to " + less_real(high) + mark};
+    if (low < high) {
+        const auto range_text = [&](const auto& text_of) {
+            return "about " + text_of(at("baseline_" + unit).value_or(low)) + " (" + text_of(low) + " to " +
+                   text_of(high) + ")";
+        };
+        return {range_text([](double amount) { return figure_text(amount); }), figure_text(real),
+                range_text(less_real) + mark};
+    }
     const std::string share = ratio ? " (" + std::to_string(std::llround(100.0 * *ratio)) + "%)" : "";
     return {figure_text(low), figure_text(real), less_real(low) + share + mark};
 }

@@ -16,7 +16,7 @@ const isPriced = (row) => row.cost !== null && row.priced_hours === row.hours;
 function comparedCells(row, unit) {
   const [real, low, high] = [row[`real_${unit}`], row[`baseline_${unit}_low`], row[`baseline_${unit}_high`]];
   if (real === null) return ['–', '–', '–'];
-  const span = (text) => low < high ? `${text(low)} to ${text(high)}` : text(low);
+  const span = (text) => low < high ? `about ${text(row[`baseline_${unit}`])} (${text(low)} to ${text(high)})` : text(low);
   const saved = (baseline) => Math.abs(baseline - real) < 1e-4 * baseline ? 0 : baseline - real;
   const ratio = row[`saved_${unit}_over_baseline_ratio`];
   const share = ratio === null || low < high ? '' : ` (${Math.round(100 * ratio) || 0}%)`;
