@@ -10,8 +10,11 @@ namespace dynaplan::estimate {
 
 AdvisedRole advise_role(const RoleModel& model, std::span<const std::size_t> steps,
                         const AdviceTerms& terms) {
-    constexpr double least_curable_share = 0.5;  // of the error budget
-    const std::vector<double>& load = model.load.load;
+    constexpr double least_curable_share = 0.5;            // of the error budget
+    const double unit = terms.hidden_limit.value_or(1.0);  // of the shadow's load
+    const double saturation = terms.hidden_limit ? 1.0 : model.load.saturation;
+    std::vector<double> load = model.load.load;
+    for (double& replicas : load) replicas /= unit;
     const std::vector<double> headroom = model.load.headroom(terms.slo_attainment);
     backtest::Series series{
         .points = {}, .attainment = terms.slo_attainment / 100.0, .startup_s = terms.startup_s};
@@ -32,10 +35,10 @@ AdvisedRole advise_role(const RoleModel& model, std::span<const std::size_t> ste
     const double incurable = model.incurable();
     const double budget = series.error_budget();
     backtest::Course course{series, Role::decode, 1.0};
-    for (backtest::Moment& moment : course.moments) moment.demand /= model.load.saturation;
+    for (backtest::Moment& moment : course.moments) moment.demand /= saturation;
     backtest::ShadowRun run = backtest::run_default_policy(
         course, std::max(budget - incurable, least_curable_share * budget),
-        [&](double utilization) { return std::max(0.0, model.late.at(utilization) - incurable); });
+        [&](double utilization) { return std::max(0.0, model.late.at(unit * utilization) - incurable); });
     return {std::move(run.replicas), (1.0 - incurable) * (1.0 - run.missed)};
 }
 

@@ -1,6 +1,8 @@
 // How the default policy would have scaled one role of a history.
 #pragma once
 
+#include <numeric>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -22,11 +24,17 @@ struct AdviceTerms {
     double startup_s = 0.0;
     double min_replicas = 1.0;
     double max_replicas = 0.0;
+    // A replica is full at this load, as by a batch limit that the history does not show.
+    std::optional<double> hidden_limit{};
 };
 
 struct AdvisedRole {
     std::vector<double> replicas{};  // ready or starting, at each of the given steps
     double attainment = 1.0;
+
+    [[nodiscard]] double replica_steps() const {
+        return std::accumulate(replicas.begin(), replicas.end(), 0.0);
+    }
 };
 
 // `steps` rise, and others are gaps.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numeric>
 
 #include "core/config.hpp"
 #include "core/text.hpp"
@@ -79,21 +78,15 @@ public:
     }
 
     [[nodiscard]] PerRole<AdvisedRole> advised(const WhatIf& what_if) const {
-        AdviceTerms terms{step_s(), what_if.slo_attainment.value_or(settings_.slo_attainment),
-                          what_if.startup_s.value_or(startup_s()), settings_.min_replicas};
         PerRole<AdvisedRole> all;
-        for (const Role role : roles_) {
-            terms.max_replicas = most_replicas(role, models_[role].load.is_bound);
-            all[role] = advise_role(models_[role], known_, terms);
-        }
+        for (const Role role : roles_)
+            all[role] = advise_role(models_[role], known_, terms_of(role, what_if));
         return all;
     }
 
     [[nodiscard]] FleetFigures figures_of(const PerRole<AdvisedRole>& all) const {
         double gpu_steps = 0.0;
-        for (const Role role : roles_)
-            gpu_steps +=
-                gpus(role) * std::accumulate(all[role].replicas.begin(), all[role].replicas.end(), 0.0);
+        for (const Role role : roles_) gpu_steps += gpus(role) * all[role].replica_steps();
         return {gpu_steps * step_s() / seconds_per_hour,
                 attainment() ? std::optional{all.prefill.attainment * all.decode.attainment} : std::nullopt};
     }
@@ -176,6 +169,8 @@ private:
                               ttft_.late().max + itl_.late().max);
     }
 
+    [[nodiscard]] bool reached_setting() const { return attainment() >= settings_.slo_attainment / 100.0; }
+
     [[nodiscard]] CountedRole counted(Role role) const {
         CountedRole own{
             {HUGE_VAL, 0.0}, gpus(role), history_.role[role].replica_pods, history_.role[role].replica_ranks};
@@ -196,25 +191,41 @@ private:
     // that nothing has asked for. A fleet that reached the setting has shown that its largest size is enough.
     [[nodiscard]] double most_replicas(Role role, bool by_carried_load) const {
         constexpr double no_limit = 1e6;
-        const bool reached = attainment() >= settings_.slo_attainment / 100.0;
-        return by_carried_load && reached ? std::max(settings_.min_replicas, counted(role).replicas.most)
-                                          : no_limit;
+        return by_carried_load && reached_setting()
+                   ? std::max(settings_.min_replicas, counted(role).replicas.most)
+                   : no_limit;
     }
 
-    // At worst, a replica carries only what one has carried.
+    [[nodiscard]] AdviceTerms terms_of(Role role, const WhatIf& what_if) const {
+        return {step_s(), what_if.slo_attainment.value_or(settings_.slo_attainment),
+                what_if.startup_s.value_or(startup_s()), settings_.min_replicas,
+                most_replicas(role, models_[role].load.is_bound)};
+    }
+
+    // The sum of the replicas over the steps, if a replica is full as soon as the history allows. 0 if that
+    // is no sooner than the likely figure assumes.
+    [[nodiscard]] double replicas_at_lowest_limit(Role role) const {
+        AdviceTerms terms = terms_of(role, {});
+        terms.max_replicas = most_replicas(role, true);
+        terms.hidden_limit = models_[role].load.lowest_limit(history_.role[role], settings_.slo_attainment);
+        return terms.hidden_limit < 1.0 ? advise_role(models_[role], known_, terms).replica_steps() : 0.0;
+    }
+
+    // A doubt about the capacity cannot cost more than a fleet that reached the setting with that capacity.
     [[nodiscard]] Range replica_range(Role role, const AdvisedRole& advised) const {
-        // For the errors of the capacity and of the shadow, which tends to cost more than a closed loop.
-        constexpr double cheaper_factor = 0.86;
-        constexpr double dearer_factor = 1.1;
+        constexpr double error_factor =
+            1.16;  // of the capacity and the shadow against a closed loop, both ways
         const HistoryLoad& load = models_[role].load;
         const auto scaled = [&](double factor, bool by_carried_load) {
             return scaled_replicas(models_[role], advised, known_, factor, settings_.min_replicas,
                                    most_replicas(role, by_carried_load));
         };
-        const double likely = std::accumulate(advised.replicas.begin(), advised.replicas.end(), 0.0);
-        return {std::min(likely, scaled(load.is_bound ? 0.0 : cheaper_factor / load.speed_spread, false)),
-                std::max({likely, scaled(dearer_factor * load.speed_spread, load.is_bound),
-                          scaled(1.0 / load.carried, true)})};
+        const double error = error_factor * load.speed_spread;
+        const double enough = reached_setting() ? replica_s(role) / step_s() : HUGE_VAL;
+        const double dearer = load.is_bound ? std::min(enough, scaled(error, true)) : scaled(error, false);
+        const double likely = advised.replica_steps();
+        return {std::min(likely, scaled(load.is_bound ? 0.0 : 1.0 / error, false)),
+                std::max({likely, dearer, std::min(enough, replicas_at_lowest_limit(role))})};
     }
 
     [[nodiscard]] std::set<Doubt> doubts_of(const Estimate& e) const {
@@ -243,6 +254,7 @@ private:
               {Doubt::under_a_week, e.hours >= whole_share * day_h && e.hours < whole_share * 7.0 * day_h},
               {Doubt::latency_unknown, !idle && (ttft_.requests() < e.requests / 2.0 || !has_itl)},
               {Doubt::overloaded, !idle && overloaded > noticed_share * e.requests},
+              {Doubt::two_roles, !idle && roles_.size() > 1},
               {Doubt::gaps, static_cast<double>(known_.size()) < whole_share * span},
               {Doubt::startup_assumed, !settings_.startup_s && !history_.startup_s},
               {Doubt::itl_per_token, itl_.is_per_token()},
@@ -265,7 +277,7 @@ private:
 
 std::string_view to_string(Doubt doubt) {
     return enum_name(doubt, {"unreadable", "no_engines", "always_late", "too_short", "data_warning",
-                             "latency_unknown", "overloaded", "speed_changed", "capacity_bound",
+                             "latency_unknown", "overloaded", "speed_changed", "capacity_bound", "two_roles",
                              "below_setting", "idle", "gaps", "under_a_week", "startup_assumed",
                              "itl_per_token", "far_beyond_seen", "beyond_seen", "gpus_assumed"});
 }

@@ -34,6 +34,7 @@ enum class Doubt : std::uint8_t {
     overloaded,
     speed_changed,
     capacity_bound,
+    two_roles,
     below_setting,
     idle,  // these at most medium,
     gaps,

@@ -156,6 +156,18 @@ std::vector<double> HistoryLoad::headroom(double slo_attainment) const {
     return all;
 }
 
+double HistoryLoad::lowest_limit(const engines::RoleHistory& role, double slo_attainment) const {
+    const std::vector<double> spare = headroom(slo_attainment);
+    std::vector<double> with_peaks(load.size());
+    for (std::size_t i = 0; i < load.size(); ++i) {
+        // Solves `usable + spare * sqrt(usable) = replicas`.
+        const double replicas = role.steps[i].replicas;
+        const double root = (std::sqrt(spare[i] * spare[i] + 4.0 * replicas) - spare[i]) / 2.0;
+        with_peaks[i] = load[i] * ratio(replicas, root * root, 1.0);
+    }
+    return std::max(carried, highest_carried(role, with_peaks));
+}
+
 HistoryLoad load_of(const engines::RoleHistory& role, double step_s, plan::EngineKind kind,
                     const RoleTargets& targets) {
     constexpr double most_extrapolation = 2.0;  // times what a replica has carried

@@ -21,6 +21,9 @@ struct HistoryLoad {
 
     // For each step, as in backtest::RoleTerms.
     [[nodiscard]] std::vector<double> headroom(double slo_attainment) const;
+    // The lowest load at which a replica can be full. What it has carried is a mean, so it also had room for
+    // the peaks of random arrivals.
+    [[nodiscard]] double lowest_limit(const engines::RoleHistory&, double slo_attainment) const;
 };
 
 // Its engines had a queue, so some of the requests that arrived may never have been served.

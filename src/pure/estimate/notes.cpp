@@ -30,6 +30,8 @@ std::string note_of(Doubt doubt, const Estimate& e) {
         case Doubt::data_warning: return "its metrics may mislead; see the warning";
         case Doubt::capacity_bound:
             return "the history does not show how much more a replica can carry, so the saving may be larger";
+        case Doubt::two_roles:
+            return "with separate prefill engines, the cost is less accurate, and can lie outside its range";
         case Doubt::itl_per_token:
             return "its engines count the ITL of tokens and not of requests, so the attainment is a guess";
         case Doubt::always_late:

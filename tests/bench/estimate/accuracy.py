@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares `dynaplan estimate` with closed loops on the same requests.
 
-Each workload runs under a fixed fleet and under KEDA. A real Prometheus gets the series of the engines, and estimate reads them.
+Each workload runs under a fixed fleet and under two settings of KEDA. A real Prometheus gets the series of the engines, and estimate reads them.
 Then the planner scales the same requests. It needs the public data sets (DYNAPLAN_DATA), and about 20 CPU-minutes."""
 
 import argparse
@@ -58,7 +58,7 @@ class Benchmark:
 
     @staticmethod
     def start_of(w: Workload, fleet: str) -> int:
-        block = 0 if SAMPLE.get(w.name) == fleet else 1 + 2 * [*DEVELOPED, *HELD_OUT].index(w) + FLEETS.index(fleet)
+        block = 0 if SAMPLE.get(w.name) == fleet else 1 + len(FLEETS) * [*DEVELOPED, *HELD_OUT].index(w) + FLEETS.index(fleet)
         return (980 + block) * BLOCK_H * 3600 + DAY_S
 
     def simulate(self, name: str, w: Workload, flags: list[str], out: Any = None) -> Run:
@@ -136,15 +136,25 @@ def print_cells(cells: list[Cell], marks: bool) -> None:
               f"| {c.error():+.0%} | {row['advised_attainment'] or 0:.1%} | {c.stated()[0]:.0%} to {c.stated()[1]:.0%} | {c.saving():.0%} "
               f"| {row['confidence']} |" + (f" {w.name}, today {c.today.attainment:.1%}: {' '.join(row['marks'])}" if marks else ""))
     errors = [c.error() for c in cells]
-    high = [c.error() for c in cells if c.estimate["confidence"] == "high"]
     print(f"\nErrors of the cost: {min(errors):+.0%} to {max(errors):+.0%}; "
           f"within 10% in {sum(abs(e) <= 0.1 for e in errors)} of {len(cells)}")
-    print(f"At high confidence: {len(high)} cells" + (f", {min(high):+.1%} to {max(high):+.1%}" if high else ""))
-    print(f"The range has the true saving in {sum(c.stated()[0] <= c.saving() <= c.stated()[1] for c in cells)}; its median width is "
-          f"{100 * statistics.median(c.stated()[1] - c.stated()[0] for c in cells):.0f} points")
     print(f"A loss is stated where the closed loop saves 5% or more: {sum(c.stated()[1] < 0 and c.saving() >= 0.05 for c in cells)}")
     today = [c.estimate["gpu_hours"] / c.today.gpu_hours - 1 for c in cells]
     print(f"Errors of today's cost: {min(today):+.1%} to {max(today):+.1%}\n", flush=True)
+
+
+def print_groups(heading: str, groups: dict[str, list[Cell]]) -> None:
+    print(f"| {heading} | Range has the true saving | Median width | Range begins with a loss | Error of the cost: median, worst "
+          "| Error of the saving: median, worst |\n" + "|---" * 6 + "|")
+    for name, cells in groups.items():
+        if not cells:
+            continue
+        errors = [abs(c.error()) for c in cells]
+        points = [100 * abs(c.error()) * (1 - c.saving()) for c in cells]
+        print(f"| {name} | {sum(c.stated()[0] <= c.saving() <= c.stated()[1] for c in cells)} of {len(cells)} "
+              f"| {100 * statistics.median(c.stated()[1] - c.stated()[0] for c in cells):.0f} | {sum(c.stated()[0] < 0 for c in cells)} "
+              f"| {statistics.median(errors):.1%}, {max(errors):.0%} | {statistics.median(points):.1f}, {max(points):.0f} |")
+    print()
 
 
 def main() -> None:
@@ -167,9 +177,15 @@ def main() -> None:
                 blocks.setdefault(benchmark.start_of(w, fleet), []).append((w, fleet))
         list(pool.map(benchmark.write_block, blocks.values()))
         with benchmark.prometheus() as url:
+            judged: list[Cell] = []
             for name, half in halves.items():
                 print(f"{name}:\n")
-                print_cells([cell for cells in pool.map(lambda w: benchmark.cells(url, w), half) for cell in cells], options.marks)
+                own = [cell for cells in pool.map(lambda w: benchmark.cells(url, w), half) for cell in cells]
+                print_cells(own, options.marks)
+                judged += own
+            print_groups("Fleet", {fleet: [c for c in judged if c.fleet == fleet] for fleet in FLEETS})
+            print_groups("Confidence", {level: [c for c in judged if c.estimate["confidence"] == level]
+                                        for level in ("high", "medium", "low")})
             if options.sample:
                 benchmark.print_sample(url)
 

@@ -92,7 +92,8 @@ HELD_OUT = [
     Workload("experts2", "mid-23", "experts", 6, 2500, 75, first_day=7),
     Workload("roles2", "large-78", "long", 4, 2500, 40, two_roles=True, first_day=7),
 ]
-FLEETS = ("fixed", "keda")
+KEDA_BUSY = {"keda": 0.6, "roomy": 0.4}
+FLEETS = ("fixed", *KEDA_BUSY)
 
 
 def peak_rps(w: Workload) -> float:
@@ -117,12 +118,12 @@ def requests_of(w: Workload, data: pathlib.Path) -> str:
 
 
 def fleet_flags(w: Workload, fleet: str) -> list[str]:
-    """The fixed fleet carries 1.2 peaks. KEDA aims at the requests in flight of an engine that is 60% busy."""
+    """The fixed fleet carries 1.2 peaks. KEDA aims at the requests in flight of an engine that is 60% or 40% busy."""
     profile = PROFILES[w.profile]
     prompt_s = profile.prompt_s() + profile.fixed_ms / 1e3
     flags = [f"--model={w.name}", f"--startup={w.startup_s}", f"--decode={math.ceil(1.2 * w.peak)}", *profile.flags()]
     if w.two_roles:
         flags.append(f"--prefill={math.ceil(1.4 * peak_rps(w) * prompt_s)}")
-    if fleet == "keda":
-        flags += [f"--decode-in-flight={profile.batch_at(w.itl_ms, not w.two_roles, 0.6)}", "--prefill-in-flight=0.9"]
+    if busy := KEDA_BUSY.get(fleet):
+        flags += [f"--decode-in-flight={profile.batch_at(w.itl_ms, not w.two_roles, busy)}", f"--prefill-in-flight={1.5 * busy:g}"]
     return flags

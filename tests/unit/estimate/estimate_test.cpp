@@ -175,6 +175,35 @@ TEST_CASE("the saving is the likely one with its range, and a loss only if all o
     CHECK(text_of(200.0, {200.0, 200.0}) == "loss of 100%");
 }
 
+TEST_CASE("an HPA's fleet that met the targets bounds the cost") {
+    const Estimate e = Engines{.busy = Engines::daily(1.0), .hpa_target = 0.5}.estimated(0.05);
+    REQUIRE(e.actual.value_or(FleetFigures{}).attainment > 0.99);
+    CHECK(e.doubts.contains(Doubt::far_beyond_seen));
+    CHECK(e.saving().value_or(Range{-1.0}).least >= 0.0);
+}
+
+TEST_CASE("the worst case has the reserve for random arrivals once") {
+    const engines::RoleHistory role =
+        Engines{.busy = Engines::daily(1.0), .hpa_target = 0.5}.history().role.decode;
+    const HistoryLoad load = load_of(role, 600.0, plan::EngineKind::aggregated, {5.0, 0.05});
+    const double limit = load.lowest_limit(role, 99.0);
+    const std::vector<double> headroom = load.headroom(99.0);
+    double fullest = 0.0;
+    for (std::size_t i = 0; i < role.steps.size(); ++i) {
+        const double own = load.load[i] / limit;
+        fullest = std::max(fullest, (own + headroom[i] * std::sqrt(own)) / role.steps[i].replicas);
+    }
+    CHECK(limit > 1.03 * load.carried);
+    CHECK(fullest == doctest::Approx(1.0).epsilon(0.02).scale(0.0));
+}
+
+TEST_CASE("separate prefill engines make the confidence low") {
+    engines::EngineHistory history = Engines{}.history();
+    history.role.prefill = history.role.decode;
+    const Estimate e = estimate_of(history, {.ttft_s = 5.0, .itl_s = 0.025});
+    CHECK(has_note(e, "the confidence is low: with separate prefill engines"));
+}
+
 TEST_CASE("the range widens, and the confidence falls, with the distance from what a replica has carried") {
     const Estimate near = Engines{}.estimated(0.025);
     const Estimate far = Engines{.busy = Engines::daily(0.3)}.estimated(0.1);
