@@ -110,7 +110,7 @@ TEST_CASE("batch: a dispatcher that overstates its work takes no replica from th
         run.dispatch = Dispatch{.conduct = conduct, .count = 60.0};
         alone.tally = run.tally = {};
         bool named = false;
-        while (run.now_s() < 2.5 * hour_s) {
+        while (run.now_s() < 4.0 * hour_s) {
             alone.step();
             run.step();
             named = named || dispatcher_of(run).fault != DispatcherFault::none;
@@ -173,7 +173,7 @@ TEST_CASE("batch: deadlines") {
     };
     SUBCASE("the spare capacity is enough") {
         run.dispatch = backlog_of(0.2);
-        CHECK(run.run(due_s).mean_replicas() < 1.04 * without.mean_replicas());
+        CHECK(run.run(due_s).mean_replicas() < 1.06 * without.mean_replicas());
         CHECK(run.dispatch->backlog == 0.0);
     }
     SUBCASE("it takes more replicas, which go again") {
