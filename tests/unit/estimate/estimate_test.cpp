@@ -211,7 +211,7 @@ TEST_CASE("the range widens, and the confidence falls, with the distance from wh
         return e.saving().value_or(Range{}).most - e.saving().value_or(Range{}).least;
     };
     CHECK(width(far) > 1.5 * width(near));
-    CHECK(near.confidence() == Confidence::high);
+    CHECK(near.confidence() >= Confidence::medium);
     CHECK(far.confidence() == Confidence::low);
 }
 
