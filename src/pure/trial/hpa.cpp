@@ -89,13 +89,18 @@ public:
 
 private:
     [[nodiscard]] double excess_shortfall(const HpaRun& run) const {
-        const double shortfall = ample_.card.requests.attainment - run.outcome.card.requests.attainment;
-        return std::max(shortfall - attainment_given_away, 0.0);
+        const double setting = setup_.planner.slo_attainment / 100.0;
+        const double most = ample_.card.requests.attainment;
+        const double goal = most >= setting ? setting : most - attainment_given_away;
+        return std::max(goal - run.outcome.card.requests.attainment, 0.0);
     }
 
     [[nodiscard]] double cost(const HpaRun& run) const {
         constexpr double penalty = 5.0;
-        return run.outcome.card.gpu_hours * (1.0 + penalty * excess_shortfall(run));
+        constexpr double below_goal_factor = 2.0;
+        const double shortfall = excess_shortfall(run);
+        return run.outcome.card.gpu_hours *
+               (shortfall > 0.0 ? below_goal_factor * (1.0 + penalty * shortfall) : 1.0);
     }
 
     // Multiplies or divides the target of one role, or of both, by `step` until the cost rises.

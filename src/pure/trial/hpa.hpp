@@ -72,9 +72,10 @@ HpaSettings utilization_settings(double utilization, const Setup&, std::uint64_t
 // are means over the last 30 s.
 HpaRun run_hpa(const Setup& setup, const HpaSettings& settings, std::uint64_t seed);
 
-// Searches in hindsight for the metric and targets with the fewest GPU-hours. Each point of attainment that
-// is more than `attainment_given_away` below `ample` counts as 5% more GPU-hours. maxReplicas is the size
-// of `ample` or the peak demand, whichever does better. Takes 10 to 20 runs.
+// Searches in hindsight for the metric and targets that reach slo_attainment on the fewest GPU-hours. If
+// `ample` does not reach it, the goal is `attainment_given_away` below `ample`. Below the goal, GPU-hours
+// count twice, and 5% more for each point. maxReplicas is the size of `ample` or the peak demand, whichever
+// does better. Takes 10 to 20 runs.
 HpaRun tune_hpa(const Setup& setup, std::uint64_t seed, const Outcome& ample);
 
 }  // namespace dynaplan::trial
