@@ -1453,6 +1453,16 @@ components:
             since_burst_s: {type: number, description: "Set while bursts call for the minimum or a wide margin."}
             reserve_lasts_s: {type: number, description: "Unless another burst comes, that reserve ends within this time."}
             left_out_for_s: {type: number, description: "The rest of a period that is left out of the tuning."}
+            headroom_relief: {type: number, description: "The share of the headroom that an unspent error budget has given up."}
+            load_factor: {type: number, description: "The factor on the load with which the backtest misses as often as the fleet."}
+            loss_reserve:
+              type: object
+              description: Spare replicas, while losses recur.
+              required: [replicas, losses, within_s]
+              properties:
+                replicas: {type: integer}
+                losses: {type: integer, description: "How often replicas were lost in the last `within_s`."}
+                within_s: {type: number}
         obstacles:
           type: array
           description: What the inventories of the role or its pools report.

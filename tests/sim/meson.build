@@ -1,7 +1,7 @@
 subdir('liveness')
 # One program for these files. Each test below selects some of them, so a new file needs a test too.
 loops_test_units = custom_target(command: unify, output: units.format('loops_test').split(),
-  input: files('capacity_test.cpp', 'comeback_test.cpp', 'default_preset_faults_test.cpp', 'default_preset_test.cpp', 'field_test.cpp',
+  input: files('attainment_test.cpp', 'capacity_test.cpp', 'comeback_test.cpp', 'default_preset_faults_test.cpp', 'default_preset_test.cpp', 'field_test.cpp',
     'pipeline_test.cpp', 'recording_test.cpp', 'schedule_test.cpp', 'scraped_sglang_test.cpp', 'scraped_vllm_test.cpp',
     'shared_budget_test.cpp'))
 loops_test = executable('loops_test', loops_test_units, include_directories: include_directories('..'),
@@ -10,6 +10,7 @@ loops_test = executable('loops_test', loops_test_units, include_directories: inc
 sanitized = get_option('b_sanitize') != 'none'
 foreach loops : [['default preset', '*/default_preset_*', '*never start*,*a crash*,*changes hands*'],
                  ['pipeline', '*/pipeline_test.cpp,*/schedule_test.cpp', '*long passes*,*no queue*,*slots*,*hot engine*'],
+                 ['attainment', '*/attainment_test.cpp', '*without cache hits*'],
                  ['comeback', '*/comeback_test.cpp', '*without an inventory*'],
                  ['field', '*/field_test.cpp', '*equal replicas*,*90-second peak*']]
   test(loops[0], loops_test, args: '--source-file=' + loops[1], suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 600)

@@ -57,6 +57,9 @@ void Tuner::add(const Interval& interval, const Conditions& conditions) {
     if (!(interval.seconds > 0.0)) return;
     if (must_relearn_) relearn(conditions);
     record_.add(interval.end, interval.seconds, interval.load);
+    if (interval.outcomes) relief_.add(*interval.outcomes, interval.seconds, conditions.error_budget);
+    const bool withdrawn = tuning_ && tuning_->headroom_relief && relief_.share() <= 0.0;
+    if (withdrawn) tuning_->headroom_relief.reset();
     if (run_when_due(interval, conditions)) choose_tuning(conditions);
 }
 
@@ -83,6 +86,7 @@ void Tuner::choose_tuning(const Conditions& conditions) {
     choose(evidence, conditions);
     tuning_ = describe(evidence, conditions);
     describe_reserve(*tuning_, conditions);
+    describe_corrections(*tuning_, conditions);
 }
 
 // The forecasts have followed the load already. The minimums and the sums are still of the earlier cost.
@@ -273,6 +277,14 @@ void Tuner::describe_reserve(Tuning& tuning, const Conditions& conditions) const
         tuning.since_burst = in_minutes(reserve.since_needed_s);
         tuning.reserve_lasts = in_minutes(reserve.lasts_s);
     }
+}
+
+void Tuner::describe_corrections(Tuning& tuning, const Conditions& conditions) const {
+    const auto unless = [](double usual, double value) {
+        return rounded(value, 100.0) == usual ? std::nullopt : std::optional{rounded(value, 100.0)};
+    };
+    tuning.load_factor = conditions.fixed_margin ? std::nullopt : unless(1.0, load_factor_);
+    tuning.headroom_relief = conditions.utilization ? std::nullopt : unless(0.0, relief_.share());
 }
 
 void Tuner::scale(double factor) {

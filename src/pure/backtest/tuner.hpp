@@ -7,6 +7,7 @@
 #include "backtest/candidates.hpp"
 #include "backtest/incidents.hpp"
 #include "backtest/load_record.hpp"
+#include "backtest/relief.hpp"
 #include "backtest/usual_cost.hpp"
 
 namespace dynaplan::backtest {
@@ -21,6 +22,7 @@ struct Interval {
     std::optional<double> missed{};  // the share of its requests that more replicas would have served in time
     double served = 0.0;             // the part of the load that the engines worked on,
     double requests = 0.0;           // and its requests; 0 if they are not known
+    std::optional<Outcomes> outcomes{};
 };
 
 // The tuning of a role that has no history.
@@ -42,7 +44,7 @@ public:
     void archive(Archive& a) {
         a(candidates_, open_, last_end_, now_, fresh_at_, rescaled_, all_.seconds, all_.work,
           all_.real_missed, incidents_, highest_, real_, load_factor_, chosen_, tuning_);
-        a.added(cost_, record_, must_relearn_);
+        a.added(cost_, record_, must_relearn_, relief_);
         if constexpr (Archive::reading) {
             if (!is_sound()) *this = {};
         }
@@ -70,6 +72,7 @@ private:
     void relearn(const Conditions&);
     void choose_tuning(const Conditions&);
     void describe_reserve(Tuning&, const Conditions&) const;
+    void describe_corrections(Tuning&, const Conditions&) const;
     void run(const Open&, const Conditions&);
     void calibrate(const Open&, const Round&, const Conditions&);
     void follow_cost(const Interval&);
@@ -92,6 +95,7 @@ private:
     double highest_ = 0.0;      // of the level; it fades
     ShadowQueue real_;          // of the replicas that really were ready
     double load_factor_ = 1.0;  // makes that shadow miss as often as the real fleet does
+    Relief relief_;
     Candidate chosen_;
     std::optional<Tuning> tuning_;
 };

@@ -64,6 +64,8 @@ constexpr std::array<std::string_view, reason_count> names{
     "engines_silent",
     "spare_kept",
     "awaiting_gpus",
+    "prefix_cache",
+    "loss_reserve",
 };
 }  // namespace
 

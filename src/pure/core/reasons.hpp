@@ -69,8 +69,10 @@ enum class Reason : std::uint8_t {
     engines_silent,
     spare_kept,
     awaiting_gpus,
+    prefix_cache,
+    loss_reserve,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::awaiting_gpus) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::loss_reserve) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

@@ -18,6 +18,13 @@ std::string_view to_string(ForecastKind);
 // How far back an operator can take a period out of a tuning, and how long that period can be.
 inline constexpr double longest_forgotten_s = 7.0 * 86'400.0;
 
+// Spare replicas for losses that recur.
+struct LossReserve {
+    Replicas replicas{};
+    std::int64_t losses = 0;  // that came
+    Seconds within{0.0};      // this time
+};
+
 struct Tuning {
     ForecastKind forecast = ForecastKind::trend;
     double margin = 0.0;  // as a share of the forecast
@@ -36,11 +43,16 @@ struct Tuning {
     std::optional<Seconds> reserve_lasts{};  // at most, unless another burst comes
     std::optional<Seconds> left_out_for{};   // the rest of a period from which the tuning learns nothing
 
+    // What the measured attainment has changed. Each is set only if it matters.
+    std::optional<double> load_factor{};        // on the load of the backtest; the margin includes it
+    std::optional<double> headroom_relief{};    // the share of the headroom that is given up
+    std::optional<LossReserve> loss_reserve{};  // not stored
+
     template <class Archive>
     void archive(Archive& a) {
         a(forecast, margin, window, minimum, tested, attainment, replicas, reaches_setting,
           replicas_to_reach);
-        a.added(since_burst, reserve_lasts);
+        a.added(since_burst, reserve_lasts, load_factor, headroom_relief);
     }
 };
 

@@ -265,6 +265,7 @@ std::vector<std::string> lines_of(Role role, const RoleWhy& y, const Diagnostics
     }
     add(demand_sentence(y, s) + margin_advice(s));
     add(tuning_sentences(s));
+    add(correction_sentences(s));
     add(reserve_sentences(s));
     add(left_out_sentence(s));
     add(capacity_sentence(y, s));

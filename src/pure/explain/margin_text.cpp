@@ -56,6 +56,25 @@ std::string tuning_sentences(const Stages& s) {
            "avoids frequent starts.";
 }
 
+std::string correction_sentences(const Stages& s) {
+    constexpr double least_change = 0.02;  // a smaller one hardly ever changes a count
+    if (!s.tuning) return "";
+    const Tuning& tuning = *s.tuning;
+    std::string out;
+    if (tuning.headroom_relief >= least_change)
+        out += " The error budget has stayed unspent, so Dynaplan has given up " +
+               wire::percent(*tuning.headroom_relief) + " of the headroom.";
+    if (const double change = tuning.load_factor.value_or(1.0) - 1.0; std::abs(change) >= least_change)
+        out += std::string{change > 0.0 ? " More" : " Fewer"} +
+               " requests have missed than the backtest predicted, so it counts the load as " +
+               wire::percent(std::abs(change)) + (change > 0.0 ? " higher." : " lower.");
+    if (const auto& reserve = tuning.loss_reserve; reserve && reserve->replicas > Replicas{0})
+        out += " Replicas have been lost " + pluralized(reserve->losses, "time") + " in the last " +
+               wire::rounded_time(reserve->within) + ", so it keeps " +
+               pluralized(reserve->replicas.count(), "replica") + " more than the present load needs.";
+    return out;
+}
+
 std::string reserve_sentences(const Stages& s) {
     if (!s.tuning || !s.tuning->since_burst || !s.tuning->reserve_lasts) return "";
     const Tuning& tuning = *s.tuning;

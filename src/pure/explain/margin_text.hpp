@@ -13,6 +13,8 @@ namespace dynaplan::explain {
 [[nodiscard]] std::string gain_clause(const Stages&);
 // The tuning and its backtest, with a leading space. Empty without one.
 [[nodiscard]] std::string tuning_sentences(const Stages&);
+// What the measured attainment has changed in the tuning. Likewise with a leading space, or empty.
+[[nodiscard]] std::string correction_sentences(const Stages&);
 // While the tuning holds replicas for bursts: why, and until when. Likewise with a leading space, or empty.
 [[nodiscard]] std::string reserve_sentences(const Stages&);
 // The same while an operator's period is left out of the tuning.

@@ -117,6 +117,8 @@ ReasonText reason_text(Reason reason) {
         case spare_kept:
             return {"the spare replicas run on nodes that must stay",
                     "their node can go, or a pod needs their GPUs"};
+        case prefix_cache: return {"fewer replicas would lose too many prefix cache hits"};
+        case loss_reserve: return {"replicas keep being lost, so some are kept in reserve"};
         case awaiting_gpus: return {"other pods are freeing GPUs for the new replicas", "they are gone"};
         case step_capped: return {"the step size is limited", "the next step is due"};
         case budget_capped: return {"the GPU budget is exhausted", bounds};

@@ -25,7 +25,7 @@ plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity
   'pipeline/decide/growth_check.cpp', 'pipeline/decide/growth_limits.cpp',
   'pipeline/decide/growth_order.cpp', 'pipeline/decide/growth_close.cpp', 'pipeline/decide/unheard_step.cpp', 'pipeline/decide/verdict.cpp',
   'pipeline/decide/hold.cpp', 'pipeline/decide/limit.cpp', 'pipeline/decide/mix.cpp', 'pipeline/decide/mix_order.cpp',
-  'pipeline/decide/mix_search.cpp', 'pipeline/decide/pool_limits.cpp', 'pipeline/decide/pool_record.cpp',
+  'pipeline/decide/mix_search.cpp', 'pipeline/decide/pool_limits.cpp', 'pipeline/decide/pool_record.cpp', 'pipeline/decide/loss_reserve.cpp', 'pipeline/decide/prefix_cache.cpp',
   'pipeline/decide/allocation.cpp', 'pipeline/decide/safety.cpp', 'pipeline/decide/spare.cpp',
   'pipeline/decide/stabilize.cpp', 'pipeline/decide/tune.cpp')
 plan_sources += files('pipeline/pipeline_batch.cpp', 'pipeline/batch/batch_stage.cpp', 'pipeline/batch/deadline.cpp',

@@ -32,6 +32,9 @@ constexpr std::array may_differ{
     // minimum and the load factor that follow from them are compared.
     "Candidates.", "Open.", "Incidents.", "Tuner.4;", "Tuner.8;", "Tuner.10;", "Candidate.0;", "Candidate.1;", "Tuning.0;", "Tuning.2;",
     "StabilizeStage.10;", "StabilizeStage.11;", "ForecastError.1;",
+    // The headroom that is given up begins anew after misses, and grows only while the load is not level. Its own
+    // tests show that it returns. The load factor is stated only if it differs from 1, and is compared itself.
+    "Relief.", "Tuning.11;", "Tuning.12;",
     // For how long something has been steady, calm or unchecked. Only the first minutes matter.
     "InFlight.5;", "InFlight.9;", "SpeedWatch.4;", "policy.14;",
     // Counts of events that fade by a factor of e in a day, and sums whose ratio is compared.

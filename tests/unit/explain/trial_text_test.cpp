@@ -72,6 +72,22 @@ Stages stages_read_from(const std::string& line) {
 
 }  // namespace
 
+TEST_CASE_FIXTURE(SteadyRole, "tuning: the explanation says what the attainment has changed") {
+    Tuning& tuning = stages.tuning.emplace();
+    CHECK_FALSE(text() == Contains{"error budget"});
+    tuning.headroom_relief = 0.4;
+    CHECK(text() ==
+          Contains{"The error budget has stayed unspent, so Dynaplan has given up 40% of the headroom."});
+    tuning.load_factor = 1.07;
+    CHECK(text() ==
+          Contains{
+              "More requests have missed than the backtest predicted, so it counts the load as 7% higher."});
+    tuning.loss_reserve = {Replicas{2}, 5, Seconds{7200.0}};
+    CHECK(text() ==
+          Contains{
+              "lost 5 times in the last 2 hours, so it keeps 2 replicas more than the present load needs."});
+}
+
 TEST_CASE_FIXTURE(SteadyRole, "reasons: programs get the code, and no sentence contains it") {
     for (int i = 0; i < reason_count; ++i) {
         const auto reason = static_cast<Reason>(i);

@@ -21,6 +21,8 @@ const REASONS = {
   batch_prepaid: {text: 'A batch backlog uses free prepaid GPUs'},
   batch_draining: {text: 'Waiting for batch requests to end'},
   spare_kept: {text: 'Spare replicas stay while their nodes must stay'},
+  prefix_cache: {text: 'Replicas for the prefix cache'},
+  loss_reserve: {text: 'Spare replicas, because replicas keep being lost'},
   awaiting_gpus: {text: 'Waiting for other pods to free their GPUs'},
   latency_breach: {text: 'Latency above target'},
   backlog: {text: 'Requests are queuing'},

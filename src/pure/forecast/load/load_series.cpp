@@ -9,7 +9,8 @@ namespace dynaplan::forecast {
 
 namespace {
 
-constexpr double longest_level_s = 60.0;         // a longer mean lags behind a load that wanders
+constexpr double longest_level_s = 600.0;        // a day's load changes little in this time
+constexpr double chance_deviations = 2.5;        // a larger difference between two means is a change
 constexpr double young_noise_s = 60.0;           // until then, no sample of the noise counts as an outlier
 constexpr double noise_window_s = 600.0;         // enough intervals for an error of 10%
 constexpr std::size_t trend_shortest_steps = 5;  // per block; a faster rise is treated as a jump
@@ -70,8 +71,8 @@ double LoadSeries::mean(std::size_t steps, std::size_t back) const {
 double LoadSeries::noise(double load) const { return dispersion_.at_one * std::sqrt(std::max(load, 0.0)); }
 
 // Widens the window while its mean stays within the confidence interval of every shorter one.
-double LoadSeries::level() const {
-    const std::size_t longest = std::min(size(), steps_in(longest_level_s));
+double LoadSeries::recent_level() const {
+    const std::size_t longest = std::min(size(), steps_in(shortest_level_s));
     const double deviation = clear_deviations * noise(std::max(mean(1), mean(longest)));
     std::size_t accepted = 1;
     double low = mean(1) - deviation;
@@ -88,6 +89,35 @@ double LoadSeries::level() const {
     return mean(accepted);
 }
 
+// The same for longer windows, with the intervals that random arrivals explain.
+double LoadSeries::level(double chance) const {
+    const std::size_t shortest = steps_in(shortest_level_s);
+    const std::size_t longest = std::min(size(), steps_in(level_s(chance)));
+    const double recent = recent_level();
+    double low = -HUGE_VAL;
+    double high = HUGE_VAL;
+    double accepted = recent;
+    for (std::size_t steps = shortest; steps < longest;) {
+        const std::size_t next = std::min(longest, steps + (steps + 1) / 2);
+        const double interval =
+            chance_deviations * chance *
+            std::sqrt(mean(next) * swing_window_s / (step_s_ * static_cast<double>(steps)));
+        low = std::max(low, accepted - interval);
+        high = std::min(high, accepted + interval);
+        if (mean(next) < low || mean(next) > high) return steps > 2 * shortest ? mean(steps / 2) : recent;
+        accepted = mean(next);
+        steps = next;
+    }
+    return accepted;
+}
+
+double LoadSeries::level_s(double chance) const {
+    constexpr double error_share = 0.05;  // of the mean; a load drifts as much
+    const double load = std::max(negligible_load, mean(steps_in(level_window_s)));
+    return std::clamp(swing_window_s * chance * chance / (load * error_share * error_share), shortest_level_s,
+                      longest_level_s);
+}
+
 double LoadSeries::highest() const {
     const std::size_t block = steps_in(level_window_s);
     double most = mean(block);
@@ -99,8 +129,8 @@ double LoadSeries::highest() const {
 
 // A trend is a rise through four consecutive blocks. A jump leaves at least one of the three differences
 // flat.
-double LoadSeries::ahead(double seconds) const {
-    double most = level();
+double LoadSeries::ahead(double seconds, double chance) const {
+    double most = level(chance);
     const std::size_t longest = std::min(size(), steps_in(kept_s)) / 4;
     for (std::size_t block = trend_shortest_steps; block <= longest; block += 1 + block / 3) {
         const auto width = static_cast<double>(block);

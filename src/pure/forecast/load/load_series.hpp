@@ -26,11 +26,15 @@ public:
     // The same for a mean over swing_window_s. Bursty traffic swings more than independent values would.
     [[nodiscard]] double swing(double load) const;
     // The mean over the longest recent window in which the load did not change.
-    [[nodiscard]] double level() const;
+    // It can be longer than a minute if a swing of `chance` at a load of 1 hides smaller changes.
+    [[nodiscard]] double level(double chance = 0.0) const;
+    // The longest such window.
+    [[nodiscard]] double level_s(double chance) const;
+    static constexpr double shortest_level_s = 60.0;  // a longer mean lags behind a load that wanders
     // The highest mean of level_window_s within kept_s.
     [[nodiscard]] double highest() const;
     // The level, or where a steady rise leads within `seconds`. A single jump is not extrapolated.
-    [[nodiscard]] double ahead(double seconds) const;
+    [[nodiscard]] double ahead(double seconds, double chance = 0.0) const;
     // The load jumped up during the last step, so that step understates the new level.
     [[nodiscard]] bool jumping() const { return jumps_ == 1; }
 
@@ -44,6 +48,7 @@ public:
     }
 
 private:
+    [[nodiscard]] double recent_level() const;
     struct Noise {
         double at_one = 0.0;   // standard deviation at a load of 1; it grows with the square root of the load
         double seconds = 0.0;  // of evidence

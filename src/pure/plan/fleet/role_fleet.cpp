@@ -81,6 +81,8 @@ void RoleFleet::set_open(std::optional<Replicas> target, TimePoint at) {
     // Beside unavailable replicas, the ready count does not show which one started.
     if (target && ready_ && lost() + replaced_ + overdue(at) == none) {
         startup_.ordered(*target, *ready_, at);
+    } else if (target > goal_ && ready_ && !settings_.classic && overdue(at) + blocked() == none) {
+        startup_.ordered_beside_missing(*ready_, settings_.startup_time, at);
     } else if (target) {
         startup_.forget_orders();
     }
@@ -107,6 +109,7 @@ void RoleFleet::accept(Replicas target, TimePoint at) {
 void RoleFleet::reject(TimePoint now) {
     accepted_.reset();
     startup_.forget_orders();
+    startup_.forget_unclear_order();
     follow_goal(now);
 }
 
@@ -190,6 +193,7 @@ Replicas RoleFleet::unaccounted() const {
 void RoleFleet::follow_goal(TimePoint at) {
     const std::optional<Replicas> goal = std::max(open_, settled());
     if (goal < goal_) startup_.ordered(std::min(goal.value_or(none), startup_.highest_order()), ready(), at);
+    if (goal <= ready_ || blocked() > none) startup_.forget_unclear_order();
     if (goal && goal < goal_ && ready_ > goal) draining_since_ = at;
     if (std::exchange(goal_, goal) != goal) goal_at_ = at;
     if (!ready_) return;

@@ -29,8 +29,19 @@ public:
         const bool more = open_.empty() ? target > ready : target > open_.back().first;
         if (more && open_.size() < open_most) open_.emplace_back(target, since);
     }
+    // Beside missing replicas, the ready count does not show which one has started. But the order has taken
+    // at least until that count rises, which tells something if that is longer than `usual`.
+    void ordered_beside_missing(Replicas ready, Seconds usual, TimePoint at) {
+        open_.clear();
+        if (!unclear_) unclear_ = Unclear{ready, at, usual};
+    }
     // `started` is false where the count rose because engines are heard again.
     void counted(Replicas ready, bool started, TimePoint now) {
+        if (unclear_ && std::exchange(unclear_->ready, ready) < ready) {
+            if (const Seconds least = now - unclear_->at; started && least > high().value_or(unclear_->usual))
+                remember(least);
+            unclear_.reset();
+        }
         // Orders that complete together are one start, as long as the oldest.
         if (started && !open_.empty() && open_.front().first <= ready) remember(waiting(now));
         while (!open_.empty() && open_.front().first <= ready) {
@@ -47,6 +58,7 @@ public:
         if (measured_) recent_.assign(convincing_starts, *measured_);
     }
     void forget_orders() { open_.clear(); }
+    void forget_unclear_order() { unclear_.reset(); }
     [[nodiscard]] Replicas highest_order() const { return open_.empty() ? Replicas{0} : open_.back().first; }
 
     // Of the latest replicas that started; empty while none was seen.
@@ -77,13 +89,22 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(open_, measured_);
-        a.added(recent_, ended_at_);
+        a.added(recent_, ended_at_, unclear_);
         if constexpr (Archive::reading) {  // earlier releases planned with their last measurement
             if (recent_.empty()) keep_latest_only();
         }
     }
 
 private:
+    struct Unclear {
+        Replicas ready{};  // at the last count
+        TimePoint at{};
+        Seconds usual{};
+        template <class Archive>
+        void archive(Archive& a) {
+            a(ready, at, usual);
+        }
+    };
     // Replicas that waited for a free node for an hour say little about the next ones.
     [[nodiscard]] static Seconds most(std::optional<Seconds> known) {
         constexpr double jump = 4.0;
@@ -104,6 +125,7 @@ private:
         16;  // very likely includes a kind of start that occurs one time in five
     static constexpr std::size_t starts_per_outlier = 10;  // gives the 90th percentile
     std::vector<std::pair<Replicas, TimePoint>> open_;     // counts and times rise
+    std::optional<Unclear> unclear_;
     std::optional<Seconds> measured_;
     std::vector<Seconds> recent_;      // oldest first
     std::vector<TimePoint> ended_at_;  // of those, if they expire

@@ -5,6 +5,8 @@
 #include "plan/pipeline/claims/deadline.hpp"
 #include "plan/pipeline/claims/last_load.hpp"
 #include "plan/pipeline/claims/load.hpp"
+#include "plan/pipeline/claims/lost_replicas.hpp"
+#include "plan/pipeline/claims/prefix_cache.hpp"
 #include "plan/pipeline/claims/schedule.hpp"
 #include "plan/pipeline/claims/stuck_engines.hpp"
 #include "plan/pipeline/claims/traffic.hpp"
@@ -20,7 +22,8 @@ namespace {
 constexpr std::array claim_rules{
     ClaimRule{load_claim},      ClaimRule{stuck_engines_claim}, ClaimRule{traffic_claim},
     ClaimRule{last_load_claim}, ClaimRule{schedule_claim},      ClaimRule{deadline_claim},
-    ClaimRule{unheard_claim},   ClaimRule{trial_claim},         ClaimRule{wake_claim},
+    ClaimRule{unheard_claim},   ClaimRule{prefix_cache_claim},  ClaimRule{lost_replicas_claim},
+    ClaimRule{trial_claim},     ClaimRule{wake_claim},
 };
 
 }  // namespace
@@ -96,7 +99,7 @@ void Pipeline::explain(const TickStages& stages, const ScheduledTick& scheduled,
 void Pipeline::learn(const TickStages& stages, const ScheduledTick& scheduled,
                      const std::optional<MeasuredOutcomes>& measured) {
     update_survey(stages.facts);
-    feed_back(stages);
+    feed_back(stages, measured);
     end_left_out_period(stages.facts[roles_.front()].tick.now);
     estimate_elsewhere(stages.facts, measured);
     for (const Role role : roles_) {

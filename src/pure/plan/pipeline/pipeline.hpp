@@ -97,6 +97,8 @@ private:
         UnheardStep unheard;
         LastingNeed lasting;
         SpareStage spare;
+        PrefixCacheWatch cache;
+        LossRecord losses;
         backtest::Tuner tuner;
         double ranks = 1.0;
         bool refused = false;  // a budget or the maximum stopped the last order
@@ -104,7 +106,7 @@ private:
         void archive(Archive& a) {
             a(meter, demand, capacity, breach, stabilize, ranks);
             a.added(refused);
-            a.added(mix, bound, tuner, unheard, lasting, spare);
+            a.added(mix, bound, tuner, unheard, lasting, spare, cache, losses);
         }
     };
     [[nodiscard]] RoleState& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
@@ -169,7 +171,7 @@ private:
                  TickResult&) const;
     void explain_pools(const TickStages&, const TickInput&, TickResult&) const;
     void learn(const TickStages&, const ScheduledTick&, const std::optional<MeasuredOutcomes>&);
-    void feed_back(const TickStages&);
+    void feed_back(const TickStages&, const std::optional<MeasuredOutcomes>&);
     void estimate_elsewhere(const PerRole<Facts>&, const std::optional<MeasuredOutcomes>&);
     void update_survey(const PerRole<Facts>&);
     void follow_pools(const RoleStages&);

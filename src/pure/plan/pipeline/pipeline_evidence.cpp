@@ -133,7 +133,8 @@ PerRole<Growth> Pipeline::check_growth(const PerRole<Measurement>& measured, con
 }
 
 // Requests that are turned away or held back spend the budget of the fullest role.
-void Pipeline::feed_back(const TickStages& stages) {
+void Pipeline::feed_back(const TickStages& stages, const std::optional<MeasuredOutcomes>& measured) {
+    const double late = measured ? 1.0 - measured->attainment.value_or(1.0) : 0.0;
     const PerRole<Facts>& facts = stages.facts;
     const Work& entry = facts[roles_.front()].work;
     const Role fullest = std::ranges::max(roles_, {}, [&](Role role) {
@@ -154,16 +155,26 @@ void Pipeline::feed_back(const TickStages& stages) {
                             (c.demand.overloaded || shows_late(c, misses.ttft + misses.itl)));
         const Misses excess = growth_.above_baseline(misses);
         const bool telling = !state(role).refused;
-        state(role).capacity.measure(c.work, state(role).meter.cost().decode_passes, c.demand, c.tick);
+        const double estimated =
+            state(role).capacity.measure(c.work, state(role).meter.cost().decode_passes, c.demand, c.tick);
+        if (stages.stabilized[role].result.reason == Reason::prefix_cache)
+            state(role).cache.hold(c.work.elapsed);
         if (!left_out_for(c.tick.now))
-            tune(state(role).tuner, c, telling ? std::optional{shown ? excess : Misses{}} : std::nullopt,
-                 rejected, stages.recommended[role].scheduled.value_or(Replicas{0}), config_);
+            tune(state(role).tuner, c,
+                 {telling ? std::optional{shown ? excess : Misses{}} : std::nullopt,
+                  std::max(estimated, late), rejected},
+                 stages.recommended[role].scheduled.value_or(Replicas{0}), config_);
         const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
                           c.tick.stuck == Replicas{0};
         const double missed = telling ? std::min(1.0, excess.ttft + excess.itl) : 0.0;
-        if (!config_.pools.empty())
+        // With pools, the mix covers losses.
+        if (!config_.pools.empty()) {
             state(role).capacity.budget().charge(c.market.elapsed, down ? 1.0 : missed, c.market.after_loss,
                                                  role, config_);
+        } else if (c.tick.rules.has(Rule::lost_replicas)) {
+            state(role).losses.observe(c.tick, down && !c.demand.traffic.idle ? 1.0 : missed,
+                                       c.losses.share > 0.0);
+        }
         constexpr std::array limits{Reason::budget_capped, Reason::maximum_applied,
                                     Reason::gpu_budget_guard_hold, Reason::power_budget_clamped,
                                     Reason::safety_limit};

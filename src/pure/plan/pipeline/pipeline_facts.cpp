@@ -61,6 +61,8 @@ PerRole<Facts> Pipeline::find_facts(const ScheduledTick& scheduled, const TickIn
         Facts facts = facts_of(std::move(measured[role]), misses[role], std::move(growth[role]),
                                last_needs[role], batch_.deadline_need(role));
         if (config_.enable_load_scaling) facts.unheard = own.unheard.run(facts, own.meter.cost().averaged);
+        facts.cache = own.cache.run(facts.work, own.meter.cost(), facts.demand, facts.capacity, facts.tick);
+        facts.losses = own.losses.need(allowed_misses(role, config_));
         facts.lasting = own.lasting.run(facts);
         return facts;
     });

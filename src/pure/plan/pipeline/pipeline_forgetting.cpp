@@ -6,12 +6,17 @@ namespace dynaplan::plan::pipeline {
 
 void Pipeline::forget_load(const LoadForgotten& order, TimePoint now) {
     if (!order.from || !order.until) {
-        for (const Role role : roles_) state(role).tuner = {};
+        for (const Role role : roles_) {
+            state(role).tuner = {};
+            state(role).losses = {};
+        }
         return;
     }
     if (*order.from < measured_at_) {
-        for (const Role role : roles_)
+        for (const Role role : roles_) {
             state(role).tuner.leave_out(seconds_of(*order.from), seconds_of(*order.until));
+            state(role).losses.forget(*order.from, *order.until);
+        }
         leave_out_of_patterns(*order.from, std::min(*order.until, now), now);
     }
     if (*order.until <= now) return;

@@ -44,6 +44,7 @@ void Pipeline::apply_targets() {
 void Pipeline::scale_load(Role role, double factor, bool by_batch_limit) {
     state(role).demand.scale(factor);
     state(role).tuner.scale(factor);
+    state(role).cache.scale(factor);
     if (config_.scale_down_window <= Seconds{0.0}) state(role).stabilize.scale(factor);
     growth_.scale(role, factor, by_batch_limit);
     batch_.scale(role, factor);

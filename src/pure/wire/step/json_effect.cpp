@@ -30,6 +30,12 @@ void json_fields(auto& field, Is<BaselineResult> auto& b) {
     field("retry_at", b.retry_at);
 }
 
+void json_fields(auto& field, Is<LossReserve> auto& r) {
+    field("replicas", r.replicas);
+    field("losses", r.losses);
+    field("within_s", r.within);
+}
+
 void json_fields(auto& field, Is<Tuning> auto& t) {
     field("forecast", t.forecast, FieldRule::required);
     field("margin", t.margin);
@@ -43,6 +49,9 @@ void json_fields(auto& field, Is<Tuning> auto& t) {
     field("since_burst_s", t.since_burst, FieldRule::if_set);
     field("reserve_lasts_s", t.reserve_lasts, FieldRule::if_set);
     field("left_out_for_s", t.left_out_for, FieldRule::if_set);
+    field("load_factor", t.load_factor, FieldRule::if_set);
+    field("headroom_relief", t.headroom_relief, FieldRule::if_set);
+    field("loss_reserve", t.loss_reserve, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<ObstacleResult> auto& o) {

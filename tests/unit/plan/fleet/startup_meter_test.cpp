@@ -82,4 +82,14 @@ TEST_CASE("start-up: a slow start is forgotten after hours, once quicker ones ha
     }
 }
 
+TEST_CASE("start-up meter: beside missing replicas, only a start that takes longer than usual counts") {
+    for (const double seconds : {20.0, 500.0}) {
+        plan::StartupMeter m;
+        m.ordered_beside_missing(Replicas{3}, Seconds{120.0}, at_seconds(0.0));
+        m.counted(Replicas{2}, true, at_seconds(10.0));
+        m.counted(Replicas{3}, true, at_seconds(seconds));
+        CHECK(m.high() == (seconds > 120.0 ? std::optional{Seconds{seconds}} : std::nullopt));
+    }
+}
+
 }  // namespace startup_meter_test

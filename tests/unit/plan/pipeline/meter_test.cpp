@@ -87,4 +87,28 @@ TEST_CASE("meter: the cost of a request outlasts an outage of all reports") {
     CHECK(engines.run(300, {}) == doctest::Approx(before).epsilon(0.05));
 }
 
+// Four prompts in a row take the mean ITL of a request of 12 passes from 100 ms to 200 ms.
+TEST_CASE("meter: a few slow passes make the requests with short outputs late") {
+    PlannerConfig config;
+    config.mode = Mode::agg;
+    plan::pipeline::Meter meter{config, Role::decode};
+    meter.set_targets({.ttft = 3.0, .pass = 0.19}, 0.05, 0.0, 1.0);
+    EngineObservation e;
+    plan::pipeline::Work work;
+    for (int i = 0; i < 2400; ++i) {
+        const std::int64_t prompts = i % 24 < 4 ? 1 : 0;
+        e.pass.counter_id = i;
+        e.pass.wall_time = 0.1 + 0.3 * static_cast<double>(prompts);
+        e.pass.scheduled.num_prefill_requests = prompts;
+        e.pass.scheduled.sum_prefill_tokens = 1000 * prompts;
+        e.pass.scheduled.num_decode_requests = 2;
+        e.pass.scheduled.sum_decode_kv_tokens = 2000;
+        e.heard_at = e.advanced_at = e.heard_at + Seconds{e.pass.wall_time};
+        meter.take(e, e.heard_at);
+        if (i % 48 == 47) work = meter.close(Seconds{7.2});
+    }
+    CHECK((work.late_decodes + work.unavoidable_decodes) / work.decodes ==
+          doctest::Approx(9.0 / 24.0).epsilon(0.1));
+}
+
 }  // namespace meter_test

@@ -15,6 +15,7 @@ Capacity CapacityStage::run(const Demand& demand, const Cost& cost, double usabl
     Capacity c = initial_capacity(cost, demand.swing, config);
     c.carried = carried_;
     c.usable_share = usable_share;
+    c.relief = demand.tuning.headroom_relief.value_or(0.0);
     if (!tick.rules.has(Rule::headroom)) c.deviations = c.prompt_share = 0.0;
     if (requests_ >= 1.0 && !c.unreachable && (demand.measured || tick.fleet.engines > 0))
         c.attainment = std::clamp(1.0 - missed_ / requests_, 0.0, 1.0);
@@ -25,9 +26,9 @@ Misses estimated_misses(const Work& work) {
     return {std::min(1.0, ratio(work.late_requests, work.requests)), ratio(work.late_decodes, work.decodes)};
 }
 
-void CapacityStage::measure(const Work& work, double decode_passes, const Demand& demand,
-                            const RoleTick& tick) {
-    if (work.elapsed <= 0.0 || !demand.measured) return;
+double CapacityStage::measure(const Work& work, double decode_passes, const Demand& demand,
+                              const RoleTick& tick) {
+    if (work.elapsed <= 0.0 || !demand.measured) return 0.0;
     Misses estimated = estimated_misses(work);
     const double waited = tick.fleet.held_back || (tick.fleet.severe && estimated.ttft + estimated.itl <= 0.0)
                               ? 1.0
@@ -45,6 +46,7 @@ void CapacityStage::measure(const Work& work, double decode_passes, const Demand
     carrying_ += (in_time * std::min(1.0, ratio(demand.served, tick.ready_engines())) - carrying_) *
                  std::min(1.0, work.elapsed / carrying_window_s);
     carried_ = std::max(carrying_, carried_ * std::exp(-work.elapsed / carried_memory_s));
+    return std::min(1.0, ratio(missed, requests));
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -17,7 +17,8 @@ namespace dynaplan::plan::pipeline {
 class CapacityStage {
 public:
     // Takes one measuring interval.
-    void measure(const Work&, double decode_passes, const Demand&, const RoleTick&);
+    // Returns the share of its requests that missed a target.
+    double measure(const Work&, double decode_passes, const Demand&, const RoleTick&);
     [[nodiscard]] Capacity run(const Demand&, const Cost&, double usable_share, const RoleTick&,
                                const PlannerConfig&) const;
     [[nodiscard]] LossBudget& budget() { return budget_; }

@@ -1,8 +1,11 @@
 // What is known of one role at a tick. The stages that decide get these as constants.
 #pragma once
 
+#include "backtest/candidates.hpp"
 #include "plan/pipeline/decide/growth_check.hpp"
+#include "plan/pipeline/decide/loss_reserve.hpp"
 #include "plan/pipeline/decide/mix.hpp"
+#include "plan/pipeline/decide/prefix_cache.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -30,6 +33,7 @@ struct Measurement : Reports {
         return tick.replicas_for(static_cast<double>(demand.minimum.count()) * tick.ranks /
                                  capacity.usable_share);
     }
+    [[nodiscard]] double dead_band() const { return backtest::dead_band(demand.load, demand.level_swing); }
     [[nodiscard]] bool has_room() const {
         return demand.measured && !demand.overloaded && !tick.fleet.breach;
     }
@@ -59,8 +63,17 @@ struct Facts : Measurement {
     std::optional<Replicas> last_need;  // of the last load, while too few replicas serve to measure it
     DeadlineNeed deadline{};
     UnheardNeed unheard{};
+    CacheNeed cache{};
+    LossNeed losses{};
     Replicas lasting{};  // what the least load has needed throughout a startup time
 
+    // The count that carries `load` after a loss. 0 without such a reserve.
+    [[nodiscard]] Replicas with_loss_reserve(double load) const {
+        if (!(losses.share > 0.0) || !demand.measured) return Replicas{0};
+        const Replicas needed = tick.replicas_for(capacity.engines_for(load));
+        const Replicas count = tick.replicas_for(capacity.engines_for(load) / (1.0 - losses.share));
+        return std::max(needed + Replicas{needed > Replicas{0} ? 1 : 0}, count) - tick.restraint.lost;
+    }
     // The count that stays while the load is unknown.
     [[nodiscard]] Replicas kept_unmeasured() const {
         return std::min(tick.counted_replicas, unheard.enough.value_or(tick.counted_replicas));

@@ -27,8 +27,7 @@ Replicas enough_now(const Facts& facts, double doubt, std::optional<Replicas> wi
     const auto usual = static_cast<double>(PlannerConfig{}.load_scaling_down_sensitivity);
     const auto sensitivity =
         static_cast<double>(std::max<std::int64_t>(1, config.load_scaling_down_sensitivity));
-    const double gap = backtest::dead_band(demand.load, demand.swing) *
-                       std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
+    const double gap = facts.dead_band() * std::min(1.0, (100.0 - sensitivity) / (100.0 - usual));
 
     const auto needed = [&](double room) {
         const double load = std::max(demand.forecast_with(doubt) + room, demand.hidden_load) *
@@ -38,6 +37,23 @@ Replicas enough_now(const Facts& facts, double doubt, std::optional<Replicas> wi
     const Replicas with_gap = needed(tick.rules.part(Rule::dead_band, gap));
     // The gap only keeps a replica. It does not make a spare one needed.
     return without_spare ? std::min(with_gap, std::max(needed(0.0), *without_spare)) : with_gap;
+}
+
+// The fewest ready replicas that still carry the load when the hits of the others are lost. Behind a queue,
+// any hit may be.
+template <class EnoughWith>
+Replicas enough_for_hits(const Facts& facts, const EnoughWith& enough_with) {
+    const CacheNeed& cache = facts.cache;
+    const std::int64_t ready = facts.tick.ready.count();
+    if (!(cache.saved > 0.0)) return Replicas{0};
+    if (cache.queue_stands) return std::min(facts.tick.ready, enough_with(cache.saved));
+    const auto is_short = [&](std::int64_t count) {
+        const double removed_share = 1.0 - static_cast<double>(count) / static_cast<double>(ready);
+        return enough_with(cache.at_risk * removed_share) > Replicas{count};
+    };
+    std::int64_t count = std::min(ready, enough_with(0.0).count());
+    while (count < ready && is_short(count)) ++count;
+    return Replicas{count};
 }
 
 Seconds window_of(const Demand& demand, const PlannerConfig& config) {
@@ -81,8 +97,12 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     // Batches that have filled show their load themselves.
     const Replicas needed =
         demand.doubt.filling > 0.0 ? enough_with(demand.doubt.likely() - demand.doubt.filling) : enough;
+    const Replicas for_losses = facts.with_loss_reserve(demand.load + facts.dead_band());
+    const Replicas for_hits =
+        enough_for_hits(facts, [&](double lost) { return enough_with(demand.doubt.likely() + lost); });
     // The window holds only needs. If it held counts, a symptom that recurs would keep any count for good.
-    enough_.add(tick.now, std::min(needed, std::max(tick.counted_replicas, in.replicas)));
+    enough_.add(tick.now, std::min(std::max(for_hits > enough ? for_hits : needed, for_losses),
+                                   std::max(tick.counted_replicas, in.replicas)));
     // What is ordered for the demand stays for a window. What is ordered for a backlog does not.
     if (in.replicas > tick.counted_replicas)
         enough_.add(tick.now,
@@ -111,6 +131,8 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     if (demand.measured && !tick.fleet.in_flight.fixed_concurrency())
         keep(std::min(tick.ready, tick.replicas_for(demand.served)),
              Reason::scale_down_refused_consolidation);
+    keep(for_hits, Reason::prefix_cache);
+    keep(for_losses, Reason::loss_reserve);
     const bool waits = out.replicas < tick.counted_replicas;
     keep(enough_.largest(tick.now - window).value_or(enough), Reason::scale_down_stabilizing);
     const Replicas from = std::max(tick.counted_replicas,

@@ -24,7 +24,7 @@ backtest::Conditions conditions_of(const Facts& facts, bool refused, Replicas sc
         .minimum = unlimited(least, facts),
         .headroom = ratio(random_arrivals.engines_for(demand.load) - demand.load,
                           std::sqrt(demand.load * tick.ranks)),
-        .dead_band = backtest::dead_band(demand.load, demand.swing) / tick.ranks,
+        .dead_band = facts.dead_band() / tick.ranks,
         .quick_replicas = tick.warm_engines / tick.ranks,
         .idle = demand.traffic.idle,
         .usual_margin = demand.usual_margin,
@@ -50,16 +50,28 @@ double offered_load(const Demand& demand, double rejected) {
     return std::max(demand.arrived, demand.served / (1.0 - std::min(rejected, most_rejected)));
 }
 
+backtest::Outcomes outcomes_of(const Facts& facts, double missed) {
+    Capacity whole = facts.capacity;
+    whole.relief = 0.0;
+    const double needed = whole.engines_for(facts.demand.load);
+    const double headroom = needed - facts.demand.load / whole.usable_share;
+    return {.requests = facts.work.requests,
+            .missed = missed,
+            .used = ratio(needed - facts.tick.ready_engines(), headroom),
+            .breach = facts.breach && facts.tick.fleet.severe};
+}
+
 }  // namespace
 
-void tune(backtest::Tuner& tuner, const Facts& facts, const std::optional<Misses>& misses, double rejected,
-          Replicas scheduled, const PlannerConfig& config) {
+void tune(backtest::Tuner& tuner, const Facts& facts, const Shortfall& shortfall, Replicas scheduled,
+          const PlannerConfig& config) {
+    const std::optional<Misses>& misses = shortfall.curable;
     const RoleTick& tick = facts.tick;
     const Demand& demand = facts.demand;
     if (facts.work.elapsed <= 0.0 || !demand.measured || demand.held_back) return;
     backtest::Interval interval{.end = Seconds{tick.now.time_since_epoch()}.count(),
                                 .seconds = facts.work.elapsed,
-                                .load = offered_load(demand, rejected) / tick.ranks,
+                                .load = offered_load(demand, shortfall.rejected) / tick.ranks,
                                 .forecasts = demand.forecasts,
                                 .ready = unlimited(tick.ready, facts),
                                 .served = demand.served / tick.ranks,
@@ -67,6 +79,8 @@ void tune(backtest::Tuner& tuner, const Facts& facts, const std::optional<Misses
     for (double& load : interval.forecasts.loads) load /= tick.ranks;
     if (misses && tick.rules.has(Rule::calibration))
         interval.missed = missed_share(*misses, tick.role, config);
+    if (tick.rules.has(Rule::relief) && !demand.capped)
+        interval.outcomes = outcomes_of(facts, shortfall.missed);
     tuner.add(interval, conditions_of(facts, !misses, scheduled, config));
 }
 

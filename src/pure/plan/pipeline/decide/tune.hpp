@@ -6,9 +6,15 @@
 
 namespace dynaplan::plan::pipeline {
 
-// `misses` are those that more replicas would have prevented. They are empty while a budget or the maximum
-// refuses replicas. `rejected` is the share of the requests that never reached the engines.
-void tune(backtest::Tuner&, const Facts&, const std::optional<Misses>& misses, double rejected,
-          Replicas scheduled, const PlannerConfig&);
+// Shares of the requests of an interval.
+struct Shortfall {
+    // Those that more replicas would have served in time. Empty while a budget or the maximum refuses
+    // replicas.
+    std::optional<Misses> curable;
+    double missed = 0.0;    // for any cause
+    double rejected = 0.0;  // never reached the engines
+};
+
+void tune(backtest::Tuner&, const Facts&, const Shortfall&, Replicas scheduled, const PlannerConfig&);
 
 }  // namespace dynaplan::plan::pipeline

@@ -65,16 +65,16 @@ std::optional<double> fixed_gain(Role role, const PlannerConfig& config) {
 }  // namespace
 
 void DemandStage::restart(const Work& gap, const RoleTick& tick) {
-    skip(gap.elapsed);
+    skip(gap.elapsed, tick);
     // Engines from a checkpoint count as reporting, but their next report does not cover the restart.
     silent_ = tick.fleet.engines == 0 || gap.reports <= 0.0;
     carried_ = {};
     if (!silent_) carried_.elapsed = (tick.now - tick.fleet.heard_at.value_or(tick.now)).count();
 }
 
-void DemandStage::skip(double seconds) {
+void DemandStage::skip(double seconds, const RoleTick& tick) {
     // Silence is not a lack of requests. Periods keep their phase across the gap.
-    patterns_.add(series_.mean(1), series_.level(), seconds);
+    patterns_.add(series_.mean(1), level(tick), seconds);
     blind_s_ += seconds;
     if (blind_s_ <= level_window_s) return;
     series_.clear();
@@ -107,7 +107,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     const bool returning = std::exchange(silent_, fleet.engines == 0);
     if (silent_ || returning || work.untimed > work.passes ||
         (work.passes > 0.0 ? !cost.known : fleet.stalled_since.has_value())) {
-        skip(work.elapsed);
+        skip(work.elapsed, tick);
         return std::nullopt;
     }
     blind_s_ = 0.0;
@@ -167,7 +167,7 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
     if (tick.is_left_out) {
         patterns_.pass(work.elapsed);
     } else if (tick.rules.has(Rule::recurrence)) {
-        patterns_.add(load, series_.level(), work.elapsed);
+        patterns_.add(load, level(tick), work.elapsed);
     }
     forget_load_of_overdue_order(tick, config);
     follow_coverage(heard, tick);
@@ -182,7 +182,7 @@ void DemandStage::follow_coverage(double heard, const RoleTick& tick) {
 
     const double unheard = std::max(1.0, ratio(std::min(ready_.last, ready_.settled), heard));
     coverage_ = std::min(unheard, std::exchange(unheard_, unheard));
-    const double load = std::max(series_.level(), series_.mean(series_.steps_in(level_window_s)));
+    const double load = std::max(level(tick), series_.mean(series_.steps_in(level_window_s)));
     heard_ = {load, heard};
     if (heard >= ready_.last) all_heard_ = {load, heard};
 }
@@ -209,7 +209,7 @@ void DemandStage::add_step(double load, const RoleTick& tick) {
     series_.add(load);
     if (is_held_back(tick)) return error_.interrupt();
     const double horizon = horizon_s(tick);
-    const double next = forecasts(series_.level(), horizon, tick)[tick.tuning.value_or(Tuning{}).forecast];
+    const double next = forecasts(level(tick), horizon, tick)[tick.tuning.value_or(Tuning{}).forecast];
     error_.add(series_.mean(series_.steps_in(swing_window_s)), next, series_.steps_in(horizon), step_s_,
                prior_error(tick));
 }
@@ -238,6 +238,15 @@ double DemandStage::swing(const RoleTick& tick) const {
     return std::max(series_.swing(1.0), tick.fleet.in_flight.fixed_concurrency() ? random_swing_ : 0.0);
 }
 
+// The swing of the load that the level takes for chance. The headroom is for that, so the margin and the
+// window need not be. But a longer mean follows a real change later, so it takes an unspent error budget.
+double DemandStage::chance(const RoleTick& tick) const {
+    constexpr double length_factor = 1.2;  // requests also differ in their lengths
+    const double whole_relief = 0.25;      // from this relief on, all of it counts
+    const double relief = tick.tuning ? tick.tuning->headroom_relief.value_or(0.0) : 0.0;
+    return std::min(1.0, relief / whole_relief) * randomness(tick) * length_factor * random_swing_;
+}
+
 double DemandStage::randomness(const RoleTick& tick) const {
     return std::min(1.0, ratio(swing(tick), paced_share * random_swing_));
 }
@@ -258,7 +267,7 @@ double DemandStage::error_beyond_noise(double load, const RoleTick& tick) const 
 // After a trial, the load rises only because the fleet has grown.
 double DemandStage::trend(double level, double seconds, const RoleTick& tick) const {
     if (tick.uncovering || !tick.rules.has(Rule::trend)) return level;
-    return std::clamp(series_.ahead(seconds), level, plausible(level));
+    return std::clamp(series_.ahead(seconds, chance(tick)), level, plausible(level));
 }
 
 forecast::Forecasts DemandStage::forecasts(double level, double seconds, const RoleTick& tick) const {
@@ -302,17 +311,18 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
         d.minimum = d.tuning.minimum;
     d.arrived = series_.mean(1);
     d.held_back = is_held_back(tick);
-    d.forecasts = forecasts(series_.level(), d.horizon.count(), tick);
+    d.forecasts = forecasts(level(tick), d.horizon.count(), tick);
     d.last_week = patterns_.calendar.peak(forecast::Calendar::week_days, d.horizon.count()).value_or(0.0);
-    const bool expects_more = d.forecasts[d.tuning.forecast] > series_.level() + negligible_load ||
+    const bool expects_more = d.forecasts[d.tuning.forecast] > level(tick) + negligible_load ||
                               patterns_.recurring(0.0) || traffic.predicted_load > negligible_load;
     if ((d.traffic.idle || stopped) && !expects_more) {
         d.rps = 0.0;
         return d;
     }
-    d.load = series_.level();
+    d.load = level(tick);
 
     d.swing = swing(tick);
+    d.level_swing = d.swing * std::sqrt(LoadSeries::shortest_level_s / series_.level_s(chance(tick)));
     d.jumping = series_.jumping();
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     d.error = std::max(error_beyond_noise(d.load, tick), capacity_error * randomness(tick));

@@ -48,6 +48,7 @@ struct Demand {
     double request_s = 0.0;              // that a request spends decoding
     bool saturated = false;              // the engines run at a limit and report no queue
     double swing = 0.0;                  // standard deviation at a load of 1
+    double level_swing = 0.0;            // the part of that which moves the level
     double forecast = 0.0;               // within the horizon
     double margin = 0.0;                 // the part of `forecast` for its error
     double error = 0.0;                  // of past forecasts beyond random arrivals, as a share of the load
@@ -119,6 +120,8 @@ private:
     [[nodiscard]] double horizon_s(const RoleTick& tick) const {
         return tick.startup.count() + 2.0 * step_s_;
     }
+    [[nodiscard]] double chance(const RoleTick&) const;
+    [[nodiscard]] double level(const RoleTick& tick) const { return series_.level(chance(tick)); }
     [[nodiscard]] double trend(double level, double seconds, const RoleTick&) const;
     [[nodiscard]] forecast::Forecasts forecasts(double level, double seconds, const RoleTick&) const;
     [[nodiscard]] bool is_held_back(const RoleTick&) const;
@@ -128,7 +131,7 @@ private:
     [[nodiscard]] double prior_error(const RoleTick&) const;
     [[nodiscard]] double error_beyond_noise(double load, const RoleTick&) const;
     void add_step(double load, const RoleTick&);
-    void skip(double seconds);
+    void skip(double seconds, const RoleTick&);
     void follow_coverage(double heard, const RoleTick&);
     void widen(Demand&, const RoleTick&) const;
     [[nodiscard]] bool end_at_last_report(Work&, const FleetSummary&, TimePoint now);

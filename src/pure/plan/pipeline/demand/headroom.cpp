@@ -18,7 +18,8 @@ double Capacity::engines_for(double load) const {
     load /= usable_share;
     const double queueing =
         prompt_share > 0.0 ? spare_servers(load * prompt_share, patience, late_share, 1.0) : 0.0;
-    return load + std::max(queueing_share * randomness * queueing, deviations * std::sqrt(load));
+    return load +
+           (1.0 - relief) * std::max(queueing_share * randomness * queueing, deviations * std::sqrt(load));
 }
 
 Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const PlannerConfig& config) {

@@ -74,11 +74,14 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
     }
 }
 
-// A short incident may have had another cause, so a limit lasts in proportion to its evidence.
+// Slots last until a larger batch refutes them, or a day has not reached them. A short incident may have had
+// another cause than the cache, so that limit lasts in proportion to its evidence.
 void BatchLimits::learn(double EngineLimits::*which, double limit, double seconds) {
     learned_.*which = limit;
     proved_ = true;
-    valid_s_ = validity_factor * std::min(valid_s_ / validity_factor + seconds, max_evidence_s);
+    const double by_evidence =
+        validity_factor * std::min(valid_s_ / validity_factor + seconds, max_evidence_s);
+    valid_s_ = which == &EngineLimits::sequences ? longest_expired_s : std::max(valid_s_, by_evidence);
 }
 
 void BatchLimits::cap(double sequences) {

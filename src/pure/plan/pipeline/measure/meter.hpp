@@ -136,6 +136,7 @@ private:
         double pass_now = 0.0;           // seconds of a decode pass at the current batch
         std::array<double, 2> before{};  // seconds of the two passes before it
         double pass_recent = 0.0;        // moving average over about one request
+        double request_itl = 0.0;        // the same, also if a request has only a few passes
         double decode_time = 0.0;        // decayed sums for the long-run ITL, stalls included
         double decodes = 0.0;
         BatchLimits batch;
@@ -171,7 +172,7 @@ private:
               slowdown, alone_since, breach, hot);
             a.added(last_s, last_at, prompt_s, paused_s, joining, batch, card, working, pace, share, arrivals,
                     skewed, tokens.ahead, requests.ahead, running.ahead, busy_s, held_s, sticky, pass_tokens,
-                    prompts);
+                    prompts, request_itl);
         }
     };
     struct Latency {

@@ -11,7 +11,7 @@ namespace {
 
 constexpr double full_batch_share = 0.85;  // of a limit; the rest is room that no request fits into
 constexpr double itl_span_share = 0.4;     // of the output length; a request's ITL is a mean over its passes
-constexpr double min_span_passes = 20.0;   // fewer follow single prompts
+constexpr double min_span_passes = 20.0;   // for a breach; fewer follow single prompts
 constexpr double max_span_passes = 256.0;  // more hide a breach for too long
 constexpr double back_to_back_share = 0.15;  // of a pass; a shorter pause is delivery jitter
 constexpr double severe_pass_factor = 1.15;  // more than one request, or an error of the model, explains
@@ -40,15 +40,18 @@ void Meter::track_latency(EngineIndex index, const PassFacts& facts, double seco
         const EngineLimits own = e.batch.limits(known_limits(e));
         e.at_limit =
             std::max(ratio(shape.batch, own.sequences), ratio(shape.kv, own.kv_tokens)) >= full_batch_share;
-        const double span =
-            std::clamp(cost_.decode_passes * itl_span_share, min_span_passes, max_span_passes);
-        if (e.decodes <= 0.0) e.pass_recent = e.pass_now;
-        e.pass_recent += std::min(1.0, facts.weight / span) * (seconds + paused - e.pass_recent);
+        const double span = std::clamp(cost_.decode_passes * itl_span_share, 1.0, max_span_passes);
+        const auto follow = [&](double& mean, double passes) {
+            if (e.decodes <= 0.0) mean = e.pass_now;
+            mean += std::min(1.0, facts.weight / passes) * (seconds + paused - mean);
+        };
+        follow(e.pass_recent, std::max(span, min_span_passes));
+        follow(e.request_itl, span);
         e.decode_time += facts.weight * shape.batch * (std::max(seconds, facts.seconds) + paused);
         e.decodes += facts.weight * shape.batch;
     }
-    if (!cost_.known || e.pass_recent <= cost_.configured.pass) return;
-    const bool avoidable = !e.hot && e.pass_recent > cost_.planned.pass;
+    if (!cost_.known || e.request_itl <= cost_.configured.pass) return;
+    const bool avoidable = !e.hot && e.request_itl > cost_.planned.pass;
     (avoidable ? open_.late_decodes : open_.unavoidable_decodes) += facts.weight * shape.batch;
 }
 

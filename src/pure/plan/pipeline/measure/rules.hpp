@@ -27,7 +27,10 @@ enum class Rule : std::uint8_t {
     bridge,
     make_way,
     keep_stuck,
-    loss_cover
+    loss_cover,
+    prefix_cache,
+    relief,
+    lost_replicas
 };
 inline constexpr std::array rule_names{"trend",
                                        "recurrence",
@@ -49,8 +52,11 @@ inline constexpr std::array rule_names{"trend",
                                        "bridge",
                                        "make_way",
                                        "keep_stuck",
-                                       "loss_cover"};
-static_assert(rule_names.size() == static_cast<std::size_t>(Rule::loss_cover) + 1);
+                                       "loss_cover",
+                                       "prefix_cache",
+                                       "relief",
+                                       "lost_replicas"};
+static_assert(rule_names.size() == static_cast<std::size_t>(Rule::lost_replicas) + 1);
 
 struct Rules {
     std::uint64_t left_out = 0;  // bits

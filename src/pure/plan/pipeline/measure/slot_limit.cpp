@@ -7,8 +7,10 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double min_scrapes = 1.5;      // one queue beside the largest batch may be a cluster of arrivals
-constexpr double max_scrapes = 50.0;     // the limit then outlasts its last queue by about 50 busy minutes
+constexpr double proving_scrapes = 3.0;  // from then on, only a larger batch or other queues speak against it
+constexpr double max_scrapes = 50.0;     // the limit then outlasts its last queue by about a busy day
 constexpr double half_life_s = 600.0;    // of the evidence
+constexpr double proved_half_life_s = 6.0 * 3600.0;
 constexpr double peak_over_below = 2.0;  // gauges are read between passes, so some full batches look smaller
 constexpr double unfilled_passes =
     3.0;                              // a slot is free for this long before the gauge shows its next request
@@ -42,7 +44,9 @@ void SlotLimit::observe(const PassFacts& facts, const Backlog& queue, const Engi
 }
 
 void SlotLimit::close(double elapsed, bool expire) {
-    const double aged = std::exchange(busy_, false) ? std::exp2(-elapsed / half_life_s) : 1.0;
+    const bool proved = slots() > 0.0 && at_peak_ >= proving_scrapes;
+    const double aged =
+        std::exchange(busy_, false) ? std::exp2(-elapsed / (proved ? proved_half_life_s : half_life_s)) : 1.0;
     const double kept = std::min(aged, ratio(max_scrapes, at_peak_ + below_, 1.0));
     at_peak_ *= kept;
     below_ *= kept;

@@ -1,0 +1,12 @@
+// Replicas whose caches keep the hits, after fewer replicas have lost them.
+#pragma once
+
+#include "plan/pipeline/claims/claim.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+inline ReplicaClaim prefix_cache_claim(const Facts& facts, const Outlook&, const PlannerConfig&) {
+    return {.replicas = facts.cache.replicas, .reason = Reason::prefix_cache};
+}
+
+}  // namespace dynaplan::plan::pipeline
