@@ -122,6 +122,12 @@ TEST_CASE("attainment: losses that recur get a reserve") {
     s.fleet.role.decode.startup.typical = Seconds{600};
     const Outcome outcome = trial::run(s, 1);
     CHECK(gave(outcome, Reason::loss_reserve));
+    for (std::size_t i = 1; i < outcome.targets.size(); ++i) {
+        const sim::TargetChange& last = outcome.targets[i - 1];
+        const sim::TargetChange& next = outcome.targets[i];
+        const bool undone = last.to < last.from && next.to > next.from && next.at - last.at < Seconds{20};
+        CHECK_FALSE(undone);
+    }
     CHECK(hours_of(outcome, 4, 8).attainment >= 0.9875);
     CHECK(hours_of(trial::run(without(Rule::lost_replicas, s), 1), 4, 8).attainment < 0.9875);
 }
@@ -143,6 +149,20 @@ TEST_CASE("attainment: a scale-down leaves room for the cache hits of hashed ses
     const double attainment = trial::run(s, 1).card.requests.attainment;
     CHECK(attainment >= 0.95);
     CHECK(trial::run(without(Rule::prefix_cache, s), 1).card.requests.attainment < attainment - 0.03);
+}
+
+TEST_CASE("attainment: the cold caches after a loss leave no higher count") {
+    Setup s = agents(100);
+    s.length = 2 * hour;
+    s.planner.prefill_min_endpoint = 3;
+    s.fleet.role.prefill.replicas = 3;
+    const double undisturbed = trial::run(s, 1).card.gpu_hours;
+    for (const std::int64_t replica : {0, 1})
+        s.fleet.faults.push_back({Role::prefill, replica, sim::Fault::Kind::crash, hour / 2});
+    const Outcome outcome = trial::run(s, 1);
+    REQUIRE(hours_of(outcome, 0.5, 0.6).attainment < 0.9);
+    CHECK(outcome.course.stretches.back().target.prefill == 3);
+    CHECK(outcome.card.gpu_hours < 1.3 * undisturbed);
 }
 
 TEST_CASE("attainment: a prefix that every replica has keeps no replica for long") {

@@ -96,6 +96,7 @@ struct Restraint {
     Replicas overdue{};       // did not start before their deadline, or cannot start
     Replicas unready_kept{};  // not ready, and a lower count removes a serving replica before them
     Replicas blocked{};       // of the overdue ones, those that cannot start
+    Replicas updating{};      // count as starting, because a rolling update has taken them away
     // As in InventoryRead.
     Replicas disrupted{};
     Replicas min_replicas{};

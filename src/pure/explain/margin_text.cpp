@@ -45,7 +45,8 @@ std::string tuning_sentences(const Stages& s) {
     constexpr double parts = 1000.0;
     out += ". Over the last " + wire::rounded_time(tuning.tested) + ", this would have met the targets for " +
            wire::percent(std::floor(tuning.attainment * parts + 1e-6) / parts) +
-           " of the requests with an average of " + wire::brief(tuning.replicas) + " replicas.";
+           " of the requests with an average of " + wire::brief(tuning.replicas) +
+           (wire::brief(tuning.replicas) == "1" ? " replica." : " replicas.");
     if (tuning.reaches_setting) return out;
     if (!tuning.replicas_to_reach) return out + " No other tuning would have reached slo_attainment either.";
     const std::string other = wire::brief(*tuning.replicas_to_reach) + " replicas.";
@@ -70,8 +71,9 @@ std::string correction_sentences(const Stages& s) {
                wire::percent(std::abs(change)) + (change > 0.0 ? " higher." : " lower.");
     if (const auto& reserve = tuning.loss_reserve; reserve && reserve->replicas > Replicas{0})
         out += " Replicas have been lost " + pluralized(reserve->losses, "time") + " in the last " +
-               wire::rounded_time(reserve->within) + ", so it keeps " +
-               pluralized(reserve->replicas.count(), "replica") + " more than the present load needs.";
+               wire::rounded_time(reserve->within) + ", so it asks for " +
+               pluralized(reserve->replicas.count(), "replica") +
+               " more than the present load needs. That ends when the losses stop, or with dynaplan forget.";
     return out;
 }
 

@@ -83,9 +83,10 @@ TEST_CASE_FIXTURE(SteadyRole, "tuning: the explanation says what the attainment 
           Contains{
               "More requests have missed than the backtest predicted, so it counts the load as 7% higher."});
     tuning.loss_reserve = {Replicas{2}, 5, Seconds{7200.0}};
-    CHECK(text() ==
-          Contains{
-              "lost 5 times in the last 2 hours, so it keeps 2 replicas more than the present load needs."});
+    CHECK(
+        text() ==
+        Contains{
+            "lost 5 times in the last 2 hours, so it asks for 2 replicas more than the present load needs."});
 }
 
 TEST_CASE_FIXTURE(SteadyRole, "reasons: programs get the code, and no sentence contains it") {

@@ -165,6 +165,7 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
         r.blocked = s.fleet.blocked();
         r.overdue = std::max(s.fleet.overdue(now), r.blocked);
         r.lost = std::max(Replicas{0}, s.fleet.lost() + s.fleet.overdue(now) - r.overdue);
+        r.updating = s.fleet.updating();
         r.unready_kept = s.fleet.unready_kept();
         r.disrupted = inventory.constraints.disrupted;
     }

@@ -34,6 +34,7 @@ void RoleFleet::follow_rolling_flag(const InventoryRead& read) {
     if (!read.ready || !read.expected) return;
     if (read.rolling != (read.ready != read.expected)) {
         rolling_is_any_change_ = false;
+        rolling_is_update_ = true;
     } else if (read.rolling && !inventory_.rolling && inventory_.expected &&
                inventory_.expected != read.expected &&
                read.ready >= std::min(inventory_.ready, read.expected)) {

@@ -113,6 +113,8 @@ public:
     [[nodiscard]] Replicas lost() const {
         return std::max(Replicas{0}, std::min(lost_, missing()) - replaced_);
     }
+    // The missing replicas that a rolling update has surely taken away.
+    [[nodiscard]] Replicas updating() const { return rolling_is_update_ ? replaced_ : Replicas{0}; }
     // The missing replicas that cannot start. They may also be starting, overdue or lost.
     [[nodiscard]] Replicas blocked() const {
         return std::min(inventory_.constraints.unschedulable, missing());
@@ -146,7 +148,7 @@ public:
         a(inventory_, gpus_, watts_, open_, open_confirmed_, accepted_, accepted_at_, goal_, goal_at_, ready_,
           starting_, lost_, lost_at_, draining_since_, rolling_since_, ready_peak_, served_, served_at_,
           startup_, watched_since_);
-        a.added(replaced_, replaced_at_, rolled_at_, rolling_is_any_change_);
+        a.added(replaced_, replaced_at_, rolled_at_, rolling_is_any_change_, rolling_is_update_);
     }
 
 private:
@@ -186,6 +188,7 @@ private:
     TimePoint replaced_at_{};             // when that update last made progress
     std::optional<TimePoint> rolled_at_;  // until when the inventory showed an update
     bool rolling_is_any_change_ = false;
+    bool rolling_is_update_ = false;  // the flag has shown that it says more than the counts
 };
 
 }  // namespace dynaplan::plan

@@ -9,6 +9,7 @@ void Pipeline::forget_load(const LoadForgotten& order, TimePoint now) {
         for (const Role role : roles_) {
             state(role).tuner = {};
             state(role).losses = {};
+            state(role).cache.forget_collapse();
         }
         return;
     }
@@ -16,6 +17,7 @@ void Pipeline::forget_load(const LoadForgotten& order, TimePoint now) {
         for (const Role role : roles_) {
             state(role).tuner.leave_out(seconds_of(*order.from), seconds_of(*order.until));
             state(role).losses.forget(*order.from, *order.until);
+            state(role).cache.forget_collapse();
         }
         leave_out_of_patterns(*order.from, std::min(*order.until, now), now);
     }

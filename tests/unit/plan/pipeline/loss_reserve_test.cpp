@@ -11,6 +11,7 @@ struct TenReplicas {
     LossRecord record;
     double now = 0.0;
     std::int64_t wanted = 10;
+    bool updates = false;
 
     [[nodiscard]] double share() const { return record.need(0.01).share; }
 
@@ -21,6 +22,7 @@ struct TenReplicas {
             tick.startup = Seconds{300.0};
             tick.counted_replicas = Replicas{wanted};
             tick.ready = Replicas{wanted - missing};
+            tick.restraint.updating = Replicas{updates ? missing : 0};
             record.observe(tick, missed, share() > 0.0);
         }
     }
@@ -46,6 +48,12 @@ TEST_CASE_FIXTURE(TenReplicas, "loss reserve: it begins with the second loss, an
 
 TEST_CASE_FIXTURE(TenReplicas, "loss reserve: losses that make no request miss get none") {
     lose(20, 2, hour / 2, 0.0);
+    CHECK(share() == 0.0);
+}
+
+TEST_CASE_FIXTURE(TenReplicas, "loss reserve: the steps of rolling updates are no losses") {
+    updates = true;
+    lose(20, 1, 400.0);
     CHECK(share() == 0.0);
 }
 

@@ -6,7 +6,8 @@
 namespace dynaplan::plan::pipeline {
 
 inline ReplicaClaim lost_replicas_claim(const Facts& facts, const Outlook&, const PlannerConfig&) {
-    return {.replicas = facts.with_loss_reserve(facts.demand.load), .reason = Reason::loss_reserve};
+    return {.replicas = facts.with_loss_reserve(facts.demand.load) - facts.tick.restraint.lost,
+            .reason = Reason::loss_reserve};
 }
 
 }  // namespace dynaplan::plan::pipeline

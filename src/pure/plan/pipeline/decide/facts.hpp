@@ -72,7 +72,7 @@ struct Facts : Measurement {
         if (!(losses.share > 0.0) || !demand.measured) return Replicas{0};
         const Replicas needed = tick.replicas_for(capacity.engines_for(load));
         const Replicas count = tick.replicas_for(capacity.engines_for(load) / (1.0 - losses.share));
-        return std::max(needed + Replicas{needed > Replicas{0} ? 1 : 0}, count) - tick.restraint.lost;
+        return std::max(needed + Replicas{needed > Replicas{0} ? 1 : 0}, count);
     }
     // The count that stays while the load is unknown.
     [[nodiscard]] Replicas kept_unmeasured() const {

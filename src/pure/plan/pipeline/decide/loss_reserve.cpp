@@ -41,7 +41,8 @@ void LossRecord::observe(const RoleTick& tick, double missed, bool reserved) {
         missed_s_ += missed * telling_s;
     }
     had_ = std::min(std::max(had_, tick.ready), tick.desired());
-    const Replicas before = std::exchange(missing_, std::max(Replicas{0}, had_ - tick.ready));
+    const Replicas before =
+        std::exchange(missing_, std::max(Replicas{0}, had_ - tick.ready - tick.restraint.updating));
     if (missing_ > before && !tick.is_left_out) {
         if (losses_.empty() || now_ - losses_.back().at > same_loss)
             losses_.push_back({.at = now_, .reserved = reserved});

@@ -30,10 +30,16 @@ double saved_load(const Cost& cost, const Demand& demand) {
 
 // The first moments after a scale-down show how many hits it has lost.
 void PrefixCacheWatch::follow_step(const Work& work, const Cost& cost, const RoleTick& tick) {
-    if (const Replicas before = std::exchange(ready_, tick.ready); tick.ready < before) {
+    const Replicas before = std::exchange(ready_, tick.ready);
+    const bool growing = tick.ready < tick.desired() || (tick.ready > before && before > Replicas{0});
+    warming_s_ = growing ? step_fails_within_s : std::max(0.0, warming_s_ - work.elapsed);
+    if (tick.ready < before) {
         const double left =
             ratio(static_cast<double>(tick.ready.count()), static_cast<double>(before.count()));
-        step_ = Step{.from = before, .removed_share = 1.0 - left, .hit_rate = 1.0 - cost.computed_share};
+        step_ = Step{.from = before,
+                     .removed_share = 1.0 - left,
+                     .hit_rate = 1.0 - cost.computed_share,
+                     .ordered = !growing};
     }
     if (!step_) return;
     Step& step = *step_;
@@ -51,7 +57,7 @@ void PrefixCacheWatch::follow_step(const Work& work, const Cost& cost, const Rol
 }
 
 void PrefixCacheWatch::note_collapse(double bare_load, Replicas for_bare_load, const RoleTick& tick) {
-    const Replicas enough = std::max(tick.ready + Replicas{1}, step_ ? step_->from : Replicas{0});
+    const Replicas enough = step_ && step_->ordered ? step_->from : tick.ready + Replicas{1};
     collapse_ =
         Collapse{.enough = enough,
                  .load = bare_load,
@@ -62,7 +68,7 @@ void PrefixCacheWatch::note_collapse(double bare_load, Replicas for_bare_load, c
 
 Replicas PrefixCacheWatch::remembered(double bare_load) const {
     if (!collapse_ || collapse_->age_s > collapse_->wait_s) return Replicas{0};
-    const double share = std::min(1.0, same_load_factor * ratio(bare_load, collapse_->load));
+    const double share = std::min(1.0, ratio(bare_load, collapse_->load));
     return Replicas{std::llround(std::ceil(share * static_cast<double>(collapse_->enough.count())))};
 }
 
@@ -77,18 +83,23 @@ CacheNeed PrefixCacheWatch::run(const Work& work, const Cost& cost, const Demand
     const bool fallen = cost.computed_share > fallen_factor * calm_computed_;
     failing_s_ =
         std::clamp(failing_s_ + (queue_stands && fallen ? work.elapsed : -work.elapsed), 0.0, collapse_s);
+    // After a loss or a start, cold caches lower the hit rate at any count.
+    const bool count_is_cause = (step_ && step_->ordered) || warming_s_ <= 0.0;
     if (!queue_stands) {
         calm_s_ = std::min(calm_s_ + work.elapsed, calm_window_s);
         calm_computed_ += (cost.computed_share - calm_computed_) * ratio(work.elapsed, calm_s_);
         if (collapse_ && !fallen) collapse_->rescue = Replicas{0};
-    } else if (failing_s_ >= collapse_s && for_bare_load > tick.ready &&
+    } else if (failing_s_ >= collapse_s && count_is_cause && for_bare_load > tick.ready &&
                (!collapse_ || collapse_->rescue == Replicas{0})) {
         note_collapse(bare_load, for_bare_load, tick);
     }
     // A test that has passed for as long as the wait ends the memory.
     if (collapse_ && (collapse_->age_s += work.elapsed) > 2.0 * collapse_->wait_s) collapse_.reset();
-    const Replicas wanted = std::max(remembered(bare_load), collapse_ ? collapse_->rescue : Replicas{0});
-    return {saved, risk_ * saved, queue_stands, std::min(wanted, for_bare_load)};
+    const auto wanted = [&](double load) {
+        return std::min(std::max(remembered(load), collapse_ ? collapse_->rescue : Replicas{0}),
+                        tick.replicas_for(capacity.engines_for(load)));
+    };
+    return {saved, risk_ * saved, queue_stands, wanted(bare_load), wanted(same_load_factor * bare_load)};
 }
 
 void PrefixCacheWatch::hold(double seconds) { risk_ *= std::exp(-seconds / doubt_s); }

@@ -13,7 +13,8 @@ struct CacheNeed {
     double saved = 0.0;    // the load that the hits take off the engines
     double at_risk = 0.0;  // the part of that which goes with the replicas that hold it
     bool queue_stands = false;
-    Replicas replicas{};  // that keep the hits, after fewer have lost them
+    Replicas replicas{};   // that keep the hits, after fewer have lost them
+    Replicas with_room{};  // the same for a somewhat higher load; a scale-down leaves that many
 };
 
 class PrefixCacheWatch {
@@ -23,12 +24,13 @@ public:
                                 const RoleTick&);
     // Only the hits at risk have prevented a scale-down for so long. The doubt fades, so that it gets tested.
     void hold(double seconds);
+    void forget_collapse() { collapse_.reset(); }
     // The unit of load has changed.
     void scale(double factor);
 
     template <class Archive>
     void archive(Archive& a) {
-        a(risk_, calm_computed_, calm_s_, failing_s_, ready_, step_, collapse_);
+        a(risk_, calm_computed_, calm_s_, failing_s_, warming_s_, ready_, step_, collapse_);
     }
 
 private:
@@ -37,11 +39,12 @@ private:
         Replicas from{};
         double removed_share = 0.0;
         double hit_rate = 0.0;  // before it
+        bool ordered = false;   // and no loss
         double seconds = 0.0;
         Work work{};  // of its first moments
         template <class Archive>
         void archive(Archive& a) {
-            a(from, removed_share, hit_rate, seconds, work);
+            a(from, removed_share, hit_rate, ordered, seconds, work);
         }
     };
     // A queue stood while the hit rate fell. Loads are without any hits.
@@ -65,6 +68,7 @@ private:
     double calm_computed_ = 1.0;  // the share of the prompt tokens that is computed while no queue stands
     double calm_s_ = 0.0;
     double failing_s_ = 0.0;  // how much longer a queue has stood beside a fallen hit rate than not
+    double warming_s_ = 0.0;  // until the caches of new replicas have filled
     Replicas ready_{};
     std::optional<Step> step_;
     std::optional<Collapse> collapse_;

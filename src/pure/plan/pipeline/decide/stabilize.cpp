@@ -98,8 +98,9 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     const Replicas needed =
         demand.doubt.filling > 0.0 ? enough_with(demand.doubt.likely() - demand.doubt.filling) : enough;
     const Replicas for_losses = facts.with_loss_reserve(demand.load + facts.dead_band());
-    const Replicas for_hits =
-        enough_for_hits(facts, [&](double lost) { return enough_with(demand.doubt.likely() + lost); });
+    const Replicas for_hits = std::max(facts.cache.with_room, enough_for_hits(facts, [&](double lost) {
+                                           return enough_with(demand.doubt.likely() + lost);
+                                       }));
     // The window holds only needs. If it held counts, a symptom that recurs would keep any count for good.
     enough_.add(tick.now, std::min(std::max(for_hits > enough ? for_hits : needed, for_losses),
                                    std::max(tick.counted_replicas, in.replicas)));
@@ -132,7 +133,7 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
         keep(std::min(tick.ready, tick.replicas_for(demand.served)),
              Reason::scale_down_refused_consolidation);
     keep(for_hits, Reason::prefix_cache);
-    keep(for_losses, Reason::loss_reserve);
+    keep(for_losses, Reason::scale_down_refused_consolidation);
     const bool waits = out.replicas < tick.counted_replicas;
     keep(enough_.largest(tick.now - window).value_or(enough), Reason::scale_down_stabilizing);
     const Replicas from = std::max(tick.counted_replicas,

@@ -79,7 +79,7 @@ void write_forecast(const Facts& facts, Stages& s) {
     s.capacity.gain = ratio(demand.fixed_margin.value_or(demand.tuning.margin), demand.error);
     s.tuning = facts.tick.tuning;
     if (!s.tuning || !(facts.losses.share > 0.0)) return;
-    const Replicas spare = facts.with_loss_reserve(demand.load) + facts.tick.restraint.lost -
+    const Replicas spare = facts.with_loss_reserve(demand.load) -
                            facts.tick.replicas_for(facts.capacity.engines_for(demand.load));
     s.tuning->loss_reserve = LossReserve{spare, facts.losses.losses, facts.losses.within};
 }
