@@ -28,11 +28,13 @@ std::vector<cluster::SurveyedWorkload> KubeFleet::workloads() const {
     for (const Part& part : parts_) {
         const std::optional<cluster::PodTable>& table = part.inventory.table();
         const wire::GraphPool* pool = last_ ? pool_of(part) : nullptr;
+        // The inventory takes the pods a moment after their list has come.
+        const bool is_reading = watch_.awaits_pods() || (!table && watch_.pods_of(part.object));
         all.push_back({.role = part.role,
                        .pool = part.name,
                        .pods = table ? std::span{table->pods()} : std::span<const wire::Pod>{},
                        .choice = choice_of(part),
-                       .awaits_pods = trouble_.empty() ? watch_.awaits_pods() : !last_ && !has_failed_,
+                       .awaits_pods = trouble_.empty() ? is_reading : !last_ && !has_failed_,
                        .has_groups = pool != nullptr && pool->nodes > 1,
                        .desired = part.inventory.expected(),
                        .each = part.inventory.cost().gpus.value_or(Gpus{0}),
