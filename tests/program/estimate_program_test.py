@@ -132,7 +132,8 @@ class RealPrometheus(Estimate):
                 self.assertAlmostEqual(models[name]["gpu_hours"], replicas * 48, delta=1)
                 self.assertTrue(0.5 < models[name]["advised_gpu_hours"] / models[name]["gpu_hours"] < 1.2, models[name])
                 # The prefill engines have no prefill time.
-                marks = {"under_a_week", "startup_assumed", "gpus_assumed"} | ({"capacity_bound", "two_roles"} if "roles" in name else set())
+                marks = {"under_a_week", "startup_assumed", "gpus_assumed"}
+                marks |= {"capacity_bound", "two_roles"} if "roles" in name else set()
                 marks |= {"itl_per_token"} if "sglang" in name else set()
                 self.assertEqual(set(models[name]["marks"]) - {"beyond_seen", "far_beyond_seen"}, marks)
         total = models.pop("total")

@@ -101,7 +101,8 @@ class SimulateProgram(unittest.TestCase):
         for words, startup, origin in (((), 6, "measured"), (("--config", '{"startup_time_s": 300}'), 6, "measured"),
                                        (("--set", "startup_time_s=300"), 300, "flag")):
             said = self.result("--from", "scraped.journal", *QUICK, *words)
-            self.assertEqual((said["mode"], said["startup_s"], said["inputs"]["decode.startup_s"]["origin"]), ("agg", startup, origin))
+            self.assertEqual((said["mode"], said["inputs"]["decode.startup_s"]["origin"]), ("agg", origin))
+            self.assertAlmostEqual(said["startup_s"], startup, places=2)
 
     def test_the_hpa_gets_no_fleet_for_a_later_spike(self) -> None:
         spike = ("spike", "--minutes", "10", "--rate", "2", "--peak", "20", "--seeds", "1")

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Compares `dynaplan estimate` with closed loops on the same requests.
 
-Each workload runs under a fixed fleet and under two settings of KEDA. A real Prometheus gets the series of the engines, and estimate reads them.
+Each workload runs under a fixed fleet and under two settings of KEDA.
+A real Prometheus gets the series of the engines, and estimate reads them.
 Then the planner scales the same requests. It needs the public data sets (DYNAPLAN_DATA), and about 20 CPU-minutes."""
 
 import argparse
