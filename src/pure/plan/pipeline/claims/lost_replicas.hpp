@@ -6,8 +6,12 @@
 namespace dynaplan::plan::pipeline {
 
 inline ReplicaClaim lost_replicas_claim(const Facts& facts, const Outlook&, const PlannerConfig&) {
-    return {.replicas = facts.with_loss_reserve(facts.demand.load) - facts.tick.restraint.lost,
-            .reason = Reason::loss_reserve};
+    const RoleTick& tick = facts.tick;
+    const Replicas lost = tick.restraint.lost;
+    // An overload overstates the load, and the reserve would multiply that.
+    const double load =
+        std::min(facts.demand.load, static_cast<double>((tick.ready + lost).count()) * tick.ranks);
+    return {.replicas = facts.with_loss_reserve(load) - lost, .reason = Reason::loss_reserve};
 }
 
 }  // namespace dynaplan::plan::pipeline
