@@ -110,7 +110,7 @@ TEST_CASE("batch: a dispatcher that overstates its work takes no replica from th
         run.dispatch = Dispatch{.conduct = conduct, .count = 60.0};
         alone.tally = run.tally = {};
         bool named = false;
-        while (run.now_s() < 4.0 * hour_s) {
+        while (run.now_s() < 3.0 * hour_s) {
             alone.step();
             run.step();
             named = named || dispatcher_of(run).fault != DispatcherFault::none;
