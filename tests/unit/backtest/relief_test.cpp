@@ -1,5 +1,7 @@
 #include "backtest/relief.hpp"
 
+#include <initializer_list>
+
 #include <doctest/doctest.h>
 
 namespace dynaplan::backtest::relief_test {

@@ -1,10 +1,11 @@
 // What `usage` says about the hours in which another autoscaler sized the fleet.
 #include <algorithm>
 #include <cmath>
-#include <deque>
 #include <functional>
 #include <numbers>
 #include <random>
+#include <span>
+#include <vector>
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
@@ -30,11 +31,10 @@ struct OtherAutoscaler {
     [[nodiscard]] Excerpt excerpt() const {
         constexpr int window_steps = 20;
         std::mt19937 random{1};
-        std::deque<double> wishes;
-        std::deque<double> orders;
-        const auto last = [](const std::deque<double>& all, int steps) {
-            return std::ranges::subrange{all.end() - std::min<std::ptrdiff_t>(steps, std::ssize(all)),
-                                         all.end()};
+        std::vector<double> wishes;
+        std::vector<double> orders;
+        const auto last = [](const std::vector<double>& all, int steps) {
+            return std::span{all}.last(std::min(static_cast<std::size_t>(steps), all.size()));
         };
         double wander = 0.0;
         Excerpt excerpt;

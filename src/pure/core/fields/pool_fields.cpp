@@ -1,6 +1,7 @@
 #include "core/fields/pool_fields.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 #include "core/algorithm_choice.hpp"
 #include "core/fields/config_field_row.hpp"

@@ -36,13 +36,13 @@ void PrefixCacheWatch::follow_step(const Work& work, const Cost& cost, const Rol
     if (tick.ready < before) {
         const double left =
             ratio(static_cast<double>(tick.ready.count()), static_cast<double>(before.count()));
-        step_ = Step{.from = before,
-                     .removed_share = 1.0 - left,
-                     .hit_rate = 1.0 - cost.computed_share,
-                     .ordered = !growing};
+        step_ = CacheStep{.from = before,
+                          .removed_share = 1.0 - left,
+                          .hit_rate = 1.0 - cost.computed_share,
+                          .ordered = !growing};
     }
     if (!step_) return;
-    Step& step = *step_;
+    CacheStep& step = *step_;
     const bool measuring = step.seconds < swing_window_s;
     step.seconds += work.elapsed;
     if (measuring) step.work.add(work);
@@ -59,10 +59,10 @@ void PrefixCacheWatch::follow_step(const Work& work, const Cost& cost, const Rol
 void PrefixCacheWatch::note_collapse(double bare_load, Replicas for_bare_load, const RoleTick& tick) {
     const Replicas enough = step_ && step_->ordered ? step_->from : tick.ready + Replicas{1};
     collapse_ =
-        Collapse{.enough = enough,
-                 .load = bare_load,
-                 .rescue = std::min(for_bare_load, std::max(enough, tick.ready + tick.ready)),
-                 .wait_s = collapse_ ? std::min(2.0 * collapse_->wait_s, longest_wait_s) : first_wait_s};
+        CacheCollapse{.enough = enough,
+                      .load = bare_load,
+                      .rescue = std::min(for_bare_load, std::max(enough, tick.ready + tick.ready)),
+                      .wait_s = collapse_ ? std::min(2.0 * collapse_->wait_s, longest_wait_s) : first_wait_s};
     risk_ = 1.0;
 }
 

@@ -17,6 +17,33 @@ struct CacheNeed {
     Replicas with_room{};  // the same for a somewhat higher load; a scale-down leaves that many
 };
 
+// The last scale-down, while it can still fail.
+struct CacheStep {
+    Replicas from{};
+    double removed_share = 0.0;
+    double hit_rate = 0.0;  // before it
+    bool ordered = false;   // and no loss
+    double seconds = 0.0;
+    Work work{};  // of its first moments
+    template <class Archive>
+    void archive(Archive& a) {
+        a(from, removed_share, hit_rate, ordered, seconds, work);
+    }
+};
+
+// A queue stood while the hit rate fell. Loads are without any hits.
+struct CacheCollapse {
+    Replicas enough{};  // the count to return to,
+    double load = 0.0;  // and the load then
+    Replicas rescue{};  // refills the caches; 0 once the queue has gone
+    double wait_s = 0.0;
+    double age_s = 0.0;
+    template <class Archive>
+    void archive(Archive& a) {
+        a(enough, load, rescue, wait_s, age_s);
+    }
+};
+
 class PrefixCacheWatch {
 public:
     // Call once per tick. `work` is that of the measuring interval that it ended, if any.
@@ -34,32 +61,6 @@ public:
     }
 
 private:
-    // The last scale-down, while it can still fail.
-    struct Step {
-        Replicas from{};
-        double removed_share = 0.0;
-        double hit_rate = 0.0;  // before it
-        bool ordered = false;   // and no loss
-        double seconds = 0.0;
-        Work work{};  // of its first moments
-        template <class Archive>
-        void archive(Archive& a) {
-            a(from, removed_share, hit_rate, ordered, seconds, work);
-        }
-    };
-    // A queue stood while the hit rate fell. Loads are without any hits.
-    struct Collapse {
-        Replicas enough{};  // the count to return to,
-        double load = 0.0;  // and the load then
-        Replicas rescue{};  // refills the caches; 0 once the queue has gone
-        double wait_s = 0.0;
-        double age_s = 0.0;
-        template <class Archive>
-        void archive(Archive& a) {
-            a(enough, load, rescue, wait_s, age_s);
-        }
-    };
-
     void follow_step(const Work&, const Cost&, const RoleTick&);
     void note_collapse(double bare_load, Replicas for_bare_load, const RoleTick&);
     [[nodiscard]] Replicas remembered(double bare_load) const;
@@ -70,8 +71,8 @@ private:
     double failing_s_ = 0.0;  // how much longer a queue has stood beside a fallen hit rate than not
     double warming_s_ = 0.0;  // until the caches of new replicas have filled
     Replicas ready_{};
-    std::optional<Step> step_;
-    std::optional<Collapse> collapse_;
+    std::optional<CacheStep> step_;
+    std::optional<CacheCollapse> collapse_;
 };
 
 }  // namespace dynaplan::plan::pipeline
