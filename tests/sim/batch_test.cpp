@@ -110,14 +110,18 @@ TEST_CASE("batch: a dispatcher that overstates its work takes no replica from th
         run.dispatch = Dispatch{.conduct = conduct, .count = 60.0};
         alone.tally = run.tally = {};
         bool named = false;
-        while (run.now_s() < 3.0 * hour_s) {
-            alone.step();
-            run.step();
-            named = named || dispatcher_of(run).fault != DispatcherFault::none;
-        }
-        CHECK(named);
+        const auto run_until = [&](double hours) {
+            while (run.now_s() < hours * hour_s) {
+                alone.step();
+                run.step();
+                named = named || dispatcher_of(run).fault != DispatcherFault::none;
+            }
+        };
+        run_until(2.5);
         CHECK(run.tally.mean_replicas() > 0.98 * alone.tally.mean_replicas());
         CHECK(run.tally.attainment() > alone.tally.attainment() - 0.3);
+        run_until(4.0);  // an echo shows only at scale-downs
+        CHECK(named);
     }
 }
 
