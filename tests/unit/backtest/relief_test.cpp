@@ -52,10 +52,10 @@ TEST_CASE("relief: a breach ends it at once, and each one makes the wait longer"
     role.run(48.0 * hour, 10.0);
     role.relief.add({.breach = true}, interval_s, role.error_budget);
     CHECK(role.relief.share() == 0.0);
-    CHECK(role.run(11.0 * hour, 10.0) == 0.0);
+    CHECK(role.run(5.0 * hour, 10.0) == 0.0);
     CHECK(role.run(3.0 * hour, 10.0) > 0.0);
     role.relief.add({.breach = true}, interval_s, role.error_budget);
-    CHECK(role.run(14.0 * hour, 10.0) == 0.0);
+    CHECK(role.run(8.0 * hour, 10.0) == 0.0);
     CHECK(role.run(12.0 * hour, 10.0) > 0.0);
 }
 
