@@ -6,7 +6,7 @@
 
 #include "score/day.hpp"
 #include "score/request_hpa.hpp"
-#include "support/field_fleet.hpp"
+#include "support/small_fleet.hpp"
 
 namespace dynaplan::score {
 
@@ -16,19 +16,9 @@ using enum sim::Shape;
 
 constexpr Seconds whole_day{day_s};
 
-// A slow engine keeps the number of passes small. One replica serves about 1.2 requests/s.
 trial::Setup small_model(const sim::Load& load, std::int64_t replicas) {
-    trial::Setup setup = support::field_fleet(load, replicas);
-    setup.length = whole_day;
+    trial::Setup setup = support::small_fleet(load, replicas, whole_day);
     setup.detailed = false;
-    setup.planner.ttft = Millis{2000};
-    setup.planner.itl = Millis{200};
-    setup.fleet.scrape_interval = Seconds{5.0};
-    setup.fleet.traffic.isl = {1000.0, 0.3, 8'000};
-    setup.fleet.traffic.osl = {200.0, 0.3, 1'000};
-    setup.fleet.role.decode.engine.pass_time.affine = {Seconds{0.06}, Seconds{2.7e-4}, Seconds{1e-4},
-                                                       Seconds{4.5e-7}};
-    trial::match(setup);
     return setup;
 }
 

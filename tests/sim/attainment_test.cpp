@@ -7,7 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "plan/pipeline/measure/rules.hpp"
-#include "support/field_fleet.hpp"
+#include "support/small_fleet.hpp"
 #include "trial/trial.hpp"
 
 namespace attainment_test {
@@ -21,19 +21,8 @@ namespace {
 
 constexpr Seconds hour{3600.0};
 
-// One replica serves about 1.2 requests/s.
 Setup slow_model(double rps, std::int64_t replicas, double hours) {
-    Setup s = support::field_fleet({sim::Shape::constant, rps}, replicas);
-    s.length = hours * hour;
-    s.planner.ttft = Millis{2000};
-    s.planner.itl = Millis{200};
-    s.fleet.scrape_interval = Seconds{5.0};
-    s.fleet.traffic.isl = {1000.0, 0.3, 8'000};
-    s.fleet.traffic.osl = {200.0, 0.3, 1'000};
-    s.fleet.role.decode.engine.pass_time.affine = {Seconds{0.06}, Seconds{2.7e-4}, Seconds{1e-4},
-                                                   Seconds{4.5e-7}};
-    trial::match(s);
-    return s;
+    return support::small_fleet({sim::Shape::constant, rps}, replicas, hours * hour);
 }
 
 Setup agents(std::int64_t sessions) {
