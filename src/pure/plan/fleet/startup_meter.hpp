@@ -14,6 +14,17 @@
 
 namespace dynaplan::plan {
 
+// An order whose replicas cannot be told from the replacements of lost ones.
+struct UnclearOrder {
+    Replicas ready{};  // at the last count
+    TimePoint at{};
+    Seconds usual{};
+    template <class Archive>
+    void archive(Archive& a) {
+        a(ready, at, usual);
+    }
+};
+
 class StartupMeter {
 public:
     // Fewer starts may all have been lucky, as on a node that has the image.
@@ -33,7 +44,7 @@ public:
     // at least until that count rises, which tells something if that is longer than `usual`.
     void ordered_beside_missing(Replicas ready, Seconds usual, TimePoint at) {
         open_.clear();
-        if (!unclear_) unclear_ = Unclear{ready, at, usual};
+        if (!unclear_) unclear_ = UnclearOrder{ready, at, usual};
     }
     // `started` is false where the count rose because engines are heard again.
     void counted(Replicas ready, bool started, TimePoint now) {
@@ -96,15 +107,6 @@ public:
     }
 
 private:
-    struct Unclear {
-        Replicas ready{};  // at the last count
-        TimePoint at{};
-        Seconds usual{};
-        template <class Archive>
-        void archive(Archive& a) {
-            a(ready, at, usual);
-        }
-    };
     // Replicas that waited for a free node for an hour say little about the next ones.
     [[nodiscard]] static Seconds most(std::optional<Seconds> known) {
         constexpr double jump = 4.0;
@@ -125,7 +127,7 @@ private:
         16;  // very likely includes a kind of start that occurs one time in five
     static constexpr std::size_t starts_per_outlier = 10;  // gives the 90th percentile
     std::vector<std::pair<Replicas, TimePoint>> open_;     // counts and times rise
-    std::optional<Unclear> unclear_;
+    std::optional<UnclearOrder> unclear_;
     std::optional<Seconds> measured_;
     std::vector<Seconds> recent_;      // oldest first
     std::vector<TimePoint> ended_at_;  // of those, if they expire
