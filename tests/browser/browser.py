@@ -8,6 +8,7 @@ import fcntl
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -26,6 +27,10 @@ LAUNCH = "import os, sys; os.dup2(int(sys.argv[1]), 3); os.dup2(int(sys.argv[2])
 
 def find_browser() -> str | None:
     return next((path for name in NAMES if (path := shutil.which(name))), None)
+
+
+class PageLeft(AssertionError):
+    """The browser went to another page before it answered."""
 
 
 class Browser:
@@ -81,7 +86,8 @@ class Browser:
             self._read()
         answer = self.answers.pop(self.sent)
         if "error" in answer:
-            raise AssertionError(f"{method}: {answer['error']}")
+            has_left = re.search("navigated|context was destroyed|Cannot find (default execution )?context", answer["error"]["message"])
+            raise (PageLeft if has_left else AssertionError)(f"{method}: {answer['error']}")
         return answer["result"]
 
     def _read(self) -> None:
@@ -123,7 +129,11 @@ class Browser:
 
         def holds() -> bool:
             nonlocal value
-            return what(value := self.ask(expression))
+            try:
+                value = self.ask(expression)
+            except PageLeft:
+                return False
+            return what(value)
         until(holds, lambda: f"{expression} is still {value!r}", LIMIT_S)
         return value
 
