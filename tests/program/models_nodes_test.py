@@ -184,6 +184,24 @@ class Choice(NodesCase):
         self.assertEqual(sum(request.resource == "selfsubjectaccessreviews" for request in self.cluster.requests), 2)
         self.assertIn("To see the idle GPUs of the nodes, set kubernetes.whole_nodes", self.printed("usage"))
 
+    def test_a_pod_that_went_is_not_kept_while_the_watch_lags(self) -> None:
+        """Its node looks like the best one to keep."""
+        self.add_nodes("n1", "n2", "n3")
+        chat = self.add_model("chat", "n1 n2 n3", needs=3)
+        code = self.add_model("code", "n2 n3", needs=2, namespace="b")
+        self.start(chat, code, settings=QUICK)
+        names = {pod.name for pod in chat.pods()}
+        with self.cluster.lagging("a", "pods"):
+            chat.annotate(min_replicas=2)
+            self.wait_nodes(chat, "n2 n3")
+            code.delete()
+            self.planner.wait_state(name_of(self.add_model("late", "n1", namespace="b")), "scaling")
+            self.wait_says("Stays while a_chat and b_late need it|b_late needs it")
+            self.wait_equal(lambda: "b_code" in json.dumps(self.nodes()), False)
+            chat.annotate(min_replicas=1)
+            self.wait_equal(lambda: chat.replicas, 1)
+        self.assertEqual(set(self.pod_patches()), names - {chat.pods()[0].name})
+
     def test_a_protected_pod_stays(self) -> None:
         self.add_nodes("n1", "n2", "n3")
         chat = self.add_model("chat", "n1 n1 n1 n2 n2 n3", needs=4)

@@ -250,6 +250,16 @@ class FakeCluster(contextlib.ExitStack):
             watch.events.put(Watch.DROP)
 
     @contextlib.contextmanager
+    def lagging(self, namespace: str | None = None, resource: str | None = None):
+        """Like `unwatched`, but the cluster and its clients go on during the block."""
+        watches = self.store.take_watches(namespace, resource)
+        yield
+        with self.store.lock:
+            self.store.compact()
+            for watch in watches:
+                watch.expire("too old resource version")
+
+    @contextlib.contextmanager
     def unwatched(self, namespace: str | None = None, resource: str | None = None):
         """The open watches miss the changes in this block, and then end with 410, so clients must list again."""
         with self.store.lock:

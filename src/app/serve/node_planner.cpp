@@ -167,6 +167,8 @@ runtime::Removals NodePlanner::choose(ServedDeployment& deployment, const ScaleT
         cluster::SurveyedWorkload& workload = all.list[w];
         const auto count = all.owners[w] == &deployment ? count_in(scale, workload) : std::nullopt;
         if (!count || *count >= workload.desired) continue;
+        if (std::ranges::count(workload.pods, false, &wire::Pod::terminating) > workload.desired.count())
+            workload.leaving = rankings[workload.role].named;
         workload.desired = *count;
         workload.ranking = rankings[workload.role].ids;
         workload.stuck = rankings[workload.role].stuck;

@@ -141,6 +141,9 @@ WorkerRanking DrainTracker::ranking(Role role, TimePoint now) const {
         ranking.ids.push_back(std::move(worker.id));
         ranking.stuck += worker.stuck ? 1 : 0;
     }
+    for (const auto& [id, entry] : roles_[role].entries) {
+        if (entry.decision_id == decision_id_) ranking.named.push_back(id);
+    }
     return ranking;
 }
 

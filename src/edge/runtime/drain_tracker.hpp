@@ -27,6 +27,7 @@ struct DrainStatus {
 struct WorkerRanking {
     std::vector<std::string> ids;
     std::size_t stuck = 0;
+    std::vector<std::string> named;  // by the latest decision, also if they have left
 };
 
 class DrainTracker {

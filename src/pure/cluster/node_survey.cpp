@@ -66,6 +66,7 @@ void NodeSurvey::add_workload(std::size_t w) {
     };
     for (const auto& [rank, pod] : ranked) {
         const bool is_urgent = rank < workload.stuck || (shrinks && pod->own_deletion_cost) ||
+                               std::ranges::count(workload.leaving, pod->name) > 0 ||
                                (workload.notices != nullptr && workload.notices->contains(pod->node));
         const bool waits = pod->waits_for_node() && workload.cluster.empty();
         const bool is_held_back = pod->node.empty() && (!sees_nodes || (pod->obstacle && !waits));

@@ -36,6 +36,8 @@ struct SurveyedWorkload {
     // `stuck` go before all others.
     std::optional<std::span<const std::string>> ranking{};
     std::size_t stuck = 0;
+    // The pods of the previous scale-down, if `pods` does not show its result yet. They go first too.
+    std::span<const std::string> leaving{};
 };
 
 // Whose GPUs these are.
