@@ -12,5 +12,7 @@ test('release_0_4_0_test', find_program('python3'), args: [files('release_0_4_0_
   suite: 'integration', timeout: 120)
 test('release_0_5_0_test', find_program('python3'), args: [files('release_0_5_0_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 300)
-test('release_0_6_0_test', find_program('python3'), args: [files('release_0_6_0_test.py'), dynaplan], depends: dynaplan,
-  suite: 'integration', timeout: 600)
+foreach version : ['0.6.0']
+  test('stored by ' + version, find_program('python3'), args: [files('release_test.py'), dynaplan, version], depends: dynaplan,
+    suite: 'integration', timeout: 600)
+endforeach

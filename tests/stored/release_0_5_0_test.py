@@ -61,19 +61,20 @@ LOST = "starts empty|empty state|ignored|refitted|rebuilt|not kept: (?!nothing)"
 
 def moved(ring: bytes, is_ledger: bool, hours: int) -> dict[int, bytes]:
     """The records of a ring, that much later. They would be forgotten after 32 days, or after 400 in a ledger."""
-    index_at, per_hour = (8, 1) if is_ledger else (6, 12)
+    per_hour = 1 if is_ledger else 12
     records = {}
     for offset in range(0, len(ring), RECORD):
         if not ring[offset]:
             continue
         body = bytearray(ring[offset:offset + RECORD - 4])
+        index_at = 8 if body.startswith(b"DPLG") else 6
         index = struct.unpack_from("<I", body, index_at)[0]
         assert struct.unpack_from("<I", ring, offset + len(body))[0] == zlib.crc32(body)
         assert offset == index % (RECORDS if is_ledger else BLOCKS) * RECORD
         index += hours * per_hour
         struct.pack_into("<I", body, index_at, index)
         if is_ledger:
-            struct.pack_into("<d", body, 12, struct.unpack_from("<d", body, 12)[0] + 3600 * hours)
+            struct.pack_into("<d", body, index_at + 4, struct.unpack_from("<d", body, index_at + 4)[0] + 3600 * hours)
         records[index] = bytes(body) + struct.pack("<I", zlib.crc32(body))
     return records
 

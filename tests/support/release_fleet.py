@@ -24,13 +24,15 @@ CHAT, CODE, GONE = "team-a_chat", "team-b_code", "team-b_gone"
 BASELINE = "hpa 70% window 10m min 2"
 CHAT_RATE, BATCH_REQUEST_S = 8, 0.8
 PIN, FORGOTTEN_S = 4, 6 * 86_400  # of code
+EVENT = "launch"  # of chat
 EARLIER_HOURS = 26  # a saving and an earlier fleet each need a day
 # All paths are relative, because the journals record them.
 SETTINGS = {
     "environment": "kubernetes", "http.listen": "127.0.0.1:0", "journal.dir": "journal", "decisions.path": "decisions",
     "kubernetes.kubeconfig": "kubeconfig", "kubernetes.discover_namespaces": ["team-a", "team-b"], "traffic.discover_frontend": False,
-    "scrape.interval_s": 1, "scrape.timeout_s": 10, "load_adjustment_interval": 2, "report_interval_hours": None, "price": 2.5,
-    "max_gpu_budget": 12, "namespace_budgets": {"team-a": {"max_gpus": 6, "weight": 2}, "team-b": {"max_gpus": 6}}}
+    "scrape.interval_s": 1, "scrape.timeout_s": 10, "load_adjustment_interval": 2, "report_interval_hours": None, "gpu_price": 2.5,
+    "kubernetes.whole_nodes": True, "max_gpu_budget": 12,
+    "namespace_budgets": {"team-a": {"max_gpus": 6, "weight": 2}, "team-b": {"max_gpus": 6}}}
 # What a log or a warning says of state that was not kept.
 LOST = "starts empty|empty state|ignored|refitted|rebuilt|not kept: (?!nothing)"
 
@@ -82,6 +84,9 @@ class ReleaseFleet(contextlib.ExitStack):
     def decisions(self, name: str) -> list[dict]:
         """Oldest first."""
         return sorted(self.get(f"/deployments/{name}/v1/decisions")["decisions"], key=lambda one: one["decision_id"])
+
+    def schedules(self, name: str) -> dict[str, dict]:
+        return {one["name"]: one for one in self.get(f"/deployments/{name}/v1/schedules")["schedules"]}
 
     def wait_ticks(self, name: str, ticks: int) -> None:
         first = self.metric(name, "load_ticks_total")
@@ -147,6 +152,9 @@ def begin(fleet: ReleaseFleet, dynaplan: pathlib.Path, **annotations: object) ->
     """Scales three models, and removes one. Chat has a stated baseline and `annotations`. Code had 5 fixed replicas for a day."""
     write_earlier_day(fleet.folder / "journal" / CHAT, 1, advisory=False)
     write_earlier_day(fleet.folder / "journal" / CODE, 5, advisory=True)
+    for node in "n1", "n2":
+        fleet.cluster.add_node(node)
+    fleet.cluster.add_pod("ml", "job", 2, "n1")
     add = fleet.cluster.add_model
     fleet.workloads = {CHAT: add("team-a", "chat", CHAT_RATE, baseline=BASELINE, max_endpoint=3, **annotations),
                        CODE: add("team-b", "code", 30, max_endpoint=PIN), GONE: add("team-b", "gone", 3)}
@@ -159,12 +167,19 @@ def begin(fleet: ReleaseFleet, dynaplan: pathlib.Path, **annotations: object) ->
 
 
 def use_new_features(fleet: ReleaseFleet) -> None:
-    """Gives chat batch work with a deadline, and code a forgotten period and a pin. Ends with a stopped planner.
+    """Gives chat batch work and an event, and code a spare replica, a forgotten period and a pin. Ends with a stopped planner.
 
     After the restart, the newest checkpoints have all that, and batch events follow that of chat."""
     def has_lease() -> bool:
         return any(one["granted"] for one in fleet.row(CHAT)["batch"]["dispatchers"])
 
+    fleet.run("control", "--deployment", CHAT, "--add-schedule", EVENT, "begin=2099-03-01T18:00Z", "duration_s=7200", "min_endpoint=3",
+              "--url", fleet.url)
+    code = fleet.workloads[CODE].serving
+    usual, code.rate = code.rate, 1
+    fleet.wait_for(lambda: fleet.row(CODE)["roles"]["decode"].get("spare"), "code has a spare replica")
+    fleet.wait_ticks(CODE, 2)
+    code.rate = usual
     with fleet.dispatching(backlog=400_000, deadline_in_s=3600):
         fleet.wait_for(lambda: "batch_deadline" in [one["reason"] for one in fleet.decisions(CHAT)], "the backlog gets replicas")
         fleet.wait_for(lambda: backlog_blocks(fleet.folder), "the load history has the backlog")

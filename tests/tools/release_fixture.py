@@ -22,7 +22,7 @@ from ledger_records import this_hour  # noqa: E402
 
 # Few ticks and scrapes keep the journals small.
 SLOW = {"load_adjustment_interval": 5, "scrape.interval_s": 2.5, "report_interval_hours": 0.02, "report_output_dir": "reports"}
-PACKED = (".journal", ".ledger", ".load", ".decided")
+PACKED = (".journal", ".ledger", ".load", ".decided", ".nodes")
 AMOUNTS = ("hours", "gpu_hours", "need_gpu_hours", "cost", "requests", "requests_in_time", "tokens", "batch_tokens", "useful_ratio",
            "batch_ratio", "advisory_hours")
 
@@ -40,8 +40,9 @@ def figures_of(fleet: ReleaseFleet, first_hour: int) -> dict:
     hours = [first_hour - EARLIER_HOURS, this_hour() + 1]
     period = ("--journal", "journal", "--from", 3600 * hours[0], "--to", 3600 * hours[1])
     replays = {name: fleet.query("replay", f"journal/{name}")["summary"] for name in (CHAT, CODE, GONE, "_budget")}
-    usage = {row["name"]: row for row in fleet.query("usage", *period)["deployments"]}
-    return {"hours": hours,
+    whole = fleet.query("usage", *period)
+    usage = {row["name"]: row for row in whole["deployments"]}
+    return {"hours": hours, "nodes": {key: whole["nodes"][key] for key in ("hours", "model_node_hours", "paid", "warnings")},
             "effects": {name: summary["effects_verified"] for name, summary in replays.items()},
             "reports": {name: replays[name]["fpm"]["taken"] for name in usage},
             "usage": {name: {key: row.get(key) for key in AMOUNTS} for name, row in usage.items()},
@@ -56,9 +57,10 @@ def learned_by(fleet: ReleaseFleet) -> dict:
             workload.serving.pages.clear()
         fleet.start(fleet.dynaplan)
         learned = {name: {metric: fleet.metric(name, metric) for metric in ("model_samples", "startup_seconds")} for name in (CHAT, CODE)}
+        schedules = fleet.wait_for(lambda: fleet.schedules(CHAT), "the event is read")
         fleet.stop()
         fleet.folder = original
-    return learned
+    return {"learned": learned, "schedules": schedules}
 
 
 def contents_of(fleet: ReleaseFleet, first_hour: int) -> dict[str, bytes]:
@@ -68,8 +70,8 @@ def contents_of(fleet: ReleaseFleet, first_hour: int) -> dict[str, bytes]:
     # A report is large, and only its last line is read again.
     report = min(folder.glob(f"reports/{CHAT}/*.html"))
     contents[str(report.relative_to(folder))] = b"\n" + report.read_bytes().splitlines(keepends=True)[-1]
-    objects = json.dumps(fleet.cluster.objects("Deployment") + fleet.cluster.objects("Lease"), indent=1)
-    expected = json.dumps(figures_of(fleet, first_hour) | {"learned": learned_by(fleet)}, indent=1)
+    objects = json.dumps([one for kind in ("Node", "Deployment", "Lease") for one in fleet.cluster.objects(kind)], indent=1)
+    expected = json.dumps(figures_of(fleet, first_hour) | learned_by(fleet), indent=1)
     contents |= {"cluster.json": f"{objects}\n".encode(), "expected.json": f"{expected}\n".encode()}
     for name, data in contents.items():
         text = segment_bytes(folder / name) if name.endswith(".journal") else data

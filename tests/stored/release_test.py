@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Opens a copy of all that release 0.6.0 stored for three labelled models. Usage: release_0_6_0_test.py DYNAPLAN [TEST...]
+"""Opens a copy of all that a release stored for three labelled models. Usage: release_test.py DYNAPLAN VERSION [TEST...]
 
 The folder's `expected.json` has the figures that the release shows for these files."""
 
@@ -10,6 +10,7 @@ import lzma
 import os
 import pathlib
 import re
+import sys
 import tempfile
 import time
 import unittest
@@ -20,13 +21,17 @@ import ledger_records
 from journal_text import journal_text
 from ledger_records import BLOCKS, RECORD, RECORDS
 from release_0_5_0_test import moved
-from release_fleet import CHAT, CODE, EARLIER_HOURS, FORGOTTEN_S, GONE, LOST, PIN, ReleaseFleet, backlog_blocks
+from release_fleet import CHAT, CODE, EARLIER_HOURS, EVENT, FORGOTTEN_S, GONE, LOST, PIN, ReleaseFleet, backlog_blocks
 
-FOLDER = HERE / "release-0.6.0"
-SHA256 = "26aed2ae3d9d415dea18691e866eb863f9fd8fb0632ada643125417e791db9f5"
+RELEASES = {  # the policy's revision, and the folder's SHA-256
+    "0.6.0": (21, "26aed2ae3d9d415dea18691e866eb863f9fd8fb0632ada643125417e791db9f5"),
+}
+VERSION = sys.argv.pop(1)
+REVISION, SHA256 = RELEASES[VERSION]
+FOLDER = HERE / f"release-{VERSION}"
 FILES = {str(path.relative_to(FOLDER)): path.read_bytes() for path in FOLDER.rglob("*") if path.is_file()}
 EXPECTED = json.loads(FILES["expected.json"])
-OTHER_REVISION = "written by policy pipeline revision 21; now running"
+OTHER_REVISION = f"written by policy pipeline revision {REVISION}; now running"
 BASELINES = {CHAT: ("stated", {"utilization": 0.7, "window_s": 600, "minimum": 2}), CODE: ("before", {"replicas": 5})}
 DAY_S = 86_400
 
@@ -53,6 +58,8 @@ class WithCopy(unittest.TestCase):
         if path.suffix == ".ledger":
             ledger_records.write(path, moved(data[:RECORDS * RECORD], True, self.later_hours))
             ledger_records.write_baselines(path, data[RECORDS * RECORD:])
+        elif path.suffix == ".nodes":
+            ledger_records.write(path, moved(data, True, self.later_hours))
         elif path.suffix in (".load", ".decided"):
             ledger_records.write(path, moved(data, False, self.later_hours), BLOCKS)
         elif path.name == "_models.json":
@@ -70,6 +77,11 @@ class WithCopy(unittest.TestCase):
         self.assertTrue(chat["batch_tokens"] > 0 and 0 < chat["batch_ratio"] < chat["useful_ratio"] < 1, chat)
         self.assertGreater(chat["saved_cost_over_baseline"], 0)
         self.assert_baselines(usage)
+        if "nodes" in EXPECTED:  # since 0.7.0
+            for key, stored in EXPECTED["nodes"].items():
+                self.assertEqual(usage["nodes"][key], stored, key)
+            self.assertTrue(all(usage["nodes"]["paid"][part]["cost"] > 0 for part in ("models", "spare", "other", "idle")), usage["nodes"])
+            self.assertEqual(rows[GONE]["namespace"], "team-b")
 
     def assert_baselines(self, usage: dict) -> None:
         found = {row["name"]: (row["baseline_source"], row["baseline_settings"].get("decode")) for row in usage["deployments"]}
@@ -152,6 +164,8 @@ class Restart(WithCopy):
         for item in json.loads(FILES["cluster.json"]):
             if item["kind"] == "Lease":
                 self.fleet.cluster.put(item)
+            elif item["kind"] == "Node":
+                self.fleet.cluster.add_node(item["metadata"]["name"])
             elif item["metadata"]["name"] != "gone":
                 item["spec"]["template"]["spec"]["containers"][0]["ports"][0]["containerPort"] = self.fleet.cluster.engine_port
                 self.fleet.cluster.add_workload(item)
@@ -170,6 +184,9 @@ class Restart(WithCopy):
             listed = fleet.wait_for(lambda: fleet.decisions(name), "the store is read")[:len(stored)]
             self.assertEqual(*([list(map(one.get, DECISION_FIELDS)) for one in records] for records in (listed, stored.values())))
         fleet.wait_for(lambda: (fleet.row(CODE)["pause"] or {}).get("decode") == PIN, "code is pinned")
+        if "schedules" in EXPECTED:  # since 0.7.0
+            self.assertIn(EVENT, EXPECTED["schedules"])
+            self.assertEqual(fleet.wait_for(lambda: fleet.schedules(CHAT), "the event is read"), EXPECTED["schedules"])
         fleet.stop()
         self.assertNotRegex(fleet.log, LOST)
         for name in CHAT, CODE, "_budget":
