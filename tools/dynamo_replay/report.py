@@ -92,8 +92,8 @@ def headline(table: Table) -> str:
             f"  that planner's GPU-hours, and more than it on {sum(ratio > 1 for ratio in ratios)} fleets.")
     if all(EQUAL in cells for cells in table.values()):
         values = sorted({attainment_setting(cells[EQUAL]) for cells in table.values()})
-        text += (f"\n  With `slo_attainment` set to {' or '.join(values)} in hindsight, Dynaplan has at least that planner's "
-                 f"attainment on at most its GPU-hours on {len(wins(table, EQUAL, 'dynamo'))} fleets.")
+        text += (f"\n  If `slo_attainment` is lowered to {' or '.join(values)}, which was chosen in hindsight, Dynaplan matches or beats "
+                 f"that planner in both figures on {len(wins(table, EQUAL, 'dynamo'))} fleets.")
     return text
 
 
