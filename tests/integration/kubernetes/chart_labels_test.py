@@ -1,6 +1,7 @@
 """Where the chart lets labels apply, who can install it, and what an upgrade keeps."""
 
 import json
+import os
 import subprocess
 from typing import Any
 
@@ -192,6 +193,7 @@ class NamespaceAdmin(ReleaseCase):
 
 class ReleasedChart(ReleaseCase):
     def test_an_upgrade_keeps_scaling(self) -> None:
+        """DYNAPLAN_PREVIOUS can name the source of a release in which tools/package has run. Its chart and program then come first."""
         def assert_scales_to(replicas: int) -> None:
             self.shell(f"kubectl annotate --overwrite deployment chat dynaplan/min_endpoint={replicas}")
             until(lambda: self.desired(name="chat") == replicas, f"chat has {replicas} replicas")
@@ -205,7 +207,10 @@ class ReleasedChart(ReleaseCase):
         self.set_optional_kinds(False)
         self.add(self.api, "chat", TARGETS)
         self.add(self.api, "code", TARGETS)
-        self.helm("install", {"price": 2.5}, RELEASED_CHART)
+        current, chart = self.dynaplan, RELEASED_CHART
+        if previous := os.environ.get("DYNAPLAN_PREVIOUS"):
+            self.dynaplan, chart = f"{previous}/build-release/src/app/dynaplan", f"{previous}/tools/deploy/helm/dynaplan"
+        self.helm("install", {"price": 2.5}, chart)
         self.server = self.run_pod(self.planner_pods()[0], FAST)
         assert_scales_to(2)
         wait_told(self.api, "code", "Accepted")
@@ -217,6 +222,7 @@ class ReleasedChart(ReleaseCase):
         self.assertNotIn("WARNING", self.run_tool("helm", "upgrade", "dynaplan", CHART, "--reuse-values").stdout)
         self.assertEqual(self.optional_groups(), set())
         assert_scales_to(3)
+        self.dynaplan = current
         self.restart()
         assert_scales_to(4)
         until(lambda: (self.rows().get("code", {}).get("pause") or {}).get("decode") == 3, "code is still pinned")
