@@ -45,7 +45,7 @@ class GpuTypes(ModelsCase):
         until(lambda: self.budget("L4")["held"] == 1 and self.budget("H100")["wanted"] > 2, "L4s are free, and H100s are wanted")
         self.wait_ticks(10)
         self.assertEqual(max(new for _, name, _, new in self.counts.changes if name == "chat"), 2)
-        self.wait_status("gpu_budgets.H100 is 2")
+        self.wait_status("by gpu_budgets.H100, which is 2")
         self.assertIn('dynaplan_type_gpus{gpu_type="H100",what="held"} 2', self.server.call("GET", "/metrics")[1].splitlines())
 
         self.configure(3)

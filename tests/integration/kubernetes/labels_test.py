@@ -203,7 +203,7 @@ class Labels(LabelCase):
         self.add(self.api, "chat", TARGETS | {"dynaplan/max_endpoint": "3"})
         self.add(self.api, "web", TARGETS | {"dynaplan/max_endpoint": "1"}, replicas=9)
         self.add(self.api, "proxy", TARGETS, gpus=0)
-        self.start({"max_gpu_budget": 8})
+        self.start({"max_gpu_budget": 14})  # of which web and proxy hold 10
         annotate = "kubectl annotate --overwrite deployment chat dynaplan/"
         wait_told(self.api, "chat", "Accepted")
         self.shell("kubectl set image deployment/chat vllm=registry.invalid/vllm:2; kubectl rollout status deployment/chat\n"
