@@ -107,6 +107,11 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
         std::optional<Reason> hold = stays ? plan.limited_by : std::nullopt;
         if (refused && !hold && config().policy.scaling_guard == ScalingGuard::always)
             hold = Reason::budget_capped;
+        // The next step waits for the replicas of the last one.
+        const std::optional<RoleWhy>& found = result.why.role[role];
+        if (pipeline_ && !hold && found && found->held == Reason::step_capped &&
+            result.asked[role] > plan.current)
+            hold = Reason::step_capped;
         guard_.limited(role, hold, now_);
         if (hold == Reason::maximum_applied && plan.counted) guard_.fleet(role).write_off_unavailable(now_);
         if (const auto most = maximum(role);
