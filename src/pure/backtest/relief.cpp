@@ -40,6 +40,7 @@ void Relief::add(const Outcomes& outcomes, double seconds, double error_budget) 
         std::min(seconds / whole_relief_s, outcomes.requests * error_budget / whole_relief_misses);
     double change = evidence * (1.0 - outcomes.missed / planned);
     if (change > 0.0 && share_ > tried_ + untried_share) change *= untried_pace;
+    if (change > 0.0 && !outcomes.follows && share_ >= tried_) change = 0.0;
     if (change > 0.0 && (waiting_s_ > 0.0 || missed_ > planned * requests_)) change = 0.0;
     share_ = std::clamp(share_ + change, 0.0, most_share);
 }

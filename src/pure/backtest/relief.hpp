@@ -10,6 +10,7 @@ struct Outcomes {
     double missed = 0.0;  // share of them, for any cause
     double used = 0.0;    // share of the whole headroom that the load took up
     bool breach = false;  // all engines missed a target for longer than chance explains
+    bool follows = true;  // the fleet takes the policy's count, so it will try what is given up
 };
 
 class Relief {

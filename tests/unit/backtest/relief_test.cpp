@@ -39,6 +39,17 @@ TEST_CASE("relief: headroom that the load has never used goes more slowly") {
     CHECK(Role{}.run(6.0 * hour, 100.0, 0.0, 0.0) < 0.5);
 }
 
+TEST_CASE("relief: a fleet that others scale proves only what it has done without") {
+    const auto after_a_week = [](double used) {
+        Relief relief;
+        for (int i = 0; i * interval_s < 7.0 * 24.0 * hour; ++i)
+            relief.add({.requests = 500.0, .used = used, .follows = false}, interval_s, 0.01);
+        return relief.share();
+    };
+    CHECK(after_a_week(0.0) == 0.0);
+    CHECK(after_a_week(0.4) == doctest::Approx(0.4).epsilon(0.01));
+}
+
 TEST_CASE("relief: misses take it back before they have spent a quarter of a day's error budget") {
     for (const double missed : {0.02, 0.2, 1.0}) {
         Role role;

@@ -50,7 +50,7 @@ double offered_load(const Demand& demand, double rejected) {
     return std::max(demand.arrived, demand.served / (1.0 - std::min(rejected, most_rejected)));
 }
 
-backtest::Outcomes outcomes_of(const Facts& facts, double missed) {
+backtest::Outcomes outcomes_of(const Facts& facts, double missed, const PlannerConfig& config) {
     Capacity whole = facts.capacity;
     whole.relief = 0.0;
     const double needed = whole.engines_for(facts.demand.load);
@@ -58,7 +58,8 @@ backtest::Outcomes outcomes_of(const Facts& facts, double missed) {
     return {.requests = facts.work.requests,
             .missed = missed,
             .used = ratio(needed - facts.tick.ready_engines(), headroom),
-            .breach = facts.breach && facts.tick.fleet.severe};
+            .breach = facts.breach && facts.tick.fleet.severe,
+            .follows = !config.advisory && facts.tick.restraint.closed != Reason::paused};
 }
 
 }  // namespace
@@ -80,7 +81,7 @@ void tune(backtest::Tuner& tuner, const Facts& facts, const Shortfall& shortfall
     if (misses && tick.rules.has(Rule::calibration))
         interval.missed = missed_share(*misses, tick.role, config);
     if (tick.rules.has(Rule::relief) && !demand.capped)
-        interval.outcomes = outcomes_of(facts, shortfall.missed);
+        interval.outcomes = outcomes_of(facts, shortfall.missed, config);
     tuner.add(interval, conditions_of(facts, !misses, scheduled, config));
 }
 
