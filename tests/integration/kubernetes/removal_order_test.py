@@ -26,10 +26,15 @@ class RestartOfIndexZero(NodeCase):
         def load() -> float:
             return planner.state().get("stages", {}).get("decode", {}).get("demand", {}).get("load", 0)
 
+        def sees_restart() -> bool:
+            """The pod counts until its last request has ended, and another replica may be ready by then."""
+            state = planner.state()
+            return state["inventory"]["decode"]["ready"] <= 3 or state["replicas"]["decode"]["lost"] > 0
+
         until(lambda: load() > serving - 1, f"the load needs {serving} replicas")
         self.idle_pods = {f"{name}-0"}
         self.api.patch("pods", f"{name}-0/status", {"status": {"conditions": [{"type": "Ready", "status": "False"}]}})
-        until(lambda: planner.state()["inventory"]["decode"]["ready"] <= 3, "the planner sees the restart")
+        until(sees_restart, "the planner sees the restart")
         self.assertEqual(planner.call("PATCH", "/v1/config", {"scale_down_window_s": 1})[0], 200)
         end = ticks() + TICKS
         while ticks() < end:
