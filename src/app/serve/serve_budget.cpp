@@ -97,7 +97,10 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
             const std::optional<std::size_t> number = seat_of(name);
             return number ? shared_->most_by_quotas(*number) : std::nullopt;
         };
-        (*served)->api().control().share_budget();
+        (*served)->api().control().share_budget([this, own = one.most] {
+            const std::int64_t all = budgets().max;
+            return own && (all < 0 || own->count() < all) ? own->count() : all;
+        });
         (*served)->on_change = [this, seat] { look(seat); };
     }
     return members;

@@ -141,9 +141,13 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
             found.remedy = "Raise that.";
         } else if (const Gpus minimum = budget::minimum_of(own); limit < minimum) {
             found.type = ConditionType::gpu_budget;
-            found.message = fmt::format("{}The minimum needs {}, which is more than its share of {}.", who,
+            const Service* service = seat.member.service;
+            const char* what = service != nullptr && (service->pinned.prefill || service->pinned.decode)
+                                   ? "pinned count"
+                                   : "minimum";
+            found.message = fmt::format("{}The {} needs {}, which is more than its share of {}.", who, what,
                                         pluralized(minimum.count(), "GPU"), binding_text(member, own));
-            found.remedy = "Lower the minimum, or raise that budget.";
+            found.remedy = fmt::format("Lower the {}, or raise that budget.", what);
         } else {
             found.message = start + binding_text(member, own) + '.';
             if (!seat.takers.empty())

@@ -30,7 +30,11 @@ void set_entry_fields(std::span<const NamedValue> values, Entry& entry, Problems
     for (const auto& [name, value] : values) {
         const auto at = std::ranges::find(names, name);
         if (at == names.end()) {
-            const std::string near = name == "start" ? "begin" : nearest_name(name, names);
+            const std::string spelled =
+                name.ends_with("_replicas") ? name.substr(0, name.rfind('_')) + "_endpoint" : name;
+            const std::string near = name == "start"                          ? "begin"
+                                     : std::ranges::count(names, spelled) > 0 ? spelled
+                                                                              : nearest_name(name, names);
             out.push_back({name, "unknown field" + (near.empty() ? "" : "; did you mean " + near + "?")});
             continue;
         }

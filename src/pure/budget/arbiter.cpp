@@ -72,6 +72,9 @@ Result<void> Arbiter::check_minimum(std::size_t deployment, Gpus gpus) const {
     changed.minimum = minimums();
     changed.minimum.at(deployment) = gpus;
     if (const std::string wrong = problem_of(changed); !wrong.empty()) return failure(wrong);
+    if (gpus > config_.most)
+        return failure("that needs " + plain(gpus) + " GPUs, and max_gpu_budget is " + plain(config_.most) +
+                       "; lower it or raise the budget");
     return {};
 }
 

@@ -43,7 +43,7 @@ ModelPlanner::ModelPlanner(World& world, Model& model, Disk& disk)
       driver{service, *this, [](bool, const std::string&) {}},
       orders_{{model.name}},
       inventory_{{.role = Role::decode, .grace = Seconds{300.0}}} {
-    control_.share_budget();
+    control_.share_budget([] { return -1; });
     orders_.recall(disk.pause_orders);
 }
 

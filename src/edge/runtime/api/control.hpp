@@ -40,8 +40,15 @@ public:
     [[nodiscard]] std::int64_t revision() const { return revision_; }
     // For an operator's change that did not go through change().
     void next_revision() { ++revision_; }
-    // From now on, the arbiter of several deployments sets this planner's GPU budget.
-    void share_budget() { budget_shared_ = true; }
+    // From now on, the arbiter of several deployments sets this planner's GPU budget. `most` tells the
+    // highest that it can set, or -1.
+    void share_budget(std::function<std::int64_t()> most) {
+        budget_shared_ = true;
+        most_gpus_ = std::move(most);
+    }
+    [[nodiscard]] std::int64_t most_gpus() const {
+        return budget_shared_ ? most_gpus_() : service_.planner().config().max_gpu_budget;
+    }
     [[nodiscard]] bool budget_shared() const { return budget_shared_; }
 
 private:
@@ -52,6 +59,7 @@ private:
     std::function<void(const std::string&)> told_;
     std::int64_t revision_ = 0;
     bool budget_shared_ = false;
+    std::function<std::int64_t()> most_gpus_;
 };
 
 // One line for each field that differs: "ttft: 500 -> 400". The values of secrets are left out.

@@ -268,7 +268,7 @@ Result<ScheduleRange> Schedules::read_event(const std::string& name, const std::
     if (!has("begin")) values->emplace_back("begin", schedule::format_time(wall()));
     values->emplace_back("name", name);
     // A share of a budget is not a bound: it follows the demand.
-    if (control_.budget_shared()) config.max_gpu_budget = -1;
+    config.max_gpu_budget = control_.most_gpus();
     for (const Role role : all_roles) {
         if (const auto gpus = planner.policy().capabilities()[role].num_gpu)
             (role == Role::prefill ? config.prefill_engine_num_gpu : config.decode_engine_num_gpu) =
