@@ -73,7 +73,8 @@ struct LoadedConfig {
     std::optional<DeploymentShare> share;  // only where the configuration has `deployments`
     // The GPUs of a replica as Kubernetes has told them, by pool, or by role without pools.
     std::map<std::string, std::int64_t, std::less<>> workload_gpus;
-    std::vector<std::string> problems;  // not empty: use nothing of the rest, exit 2
+    std::optional<std::string> unwritable_journal;  // the default folder, if `serve` has had to give it up
+    std::vector<std::string> problems;              // not empty: use nothing of the rest, exit 2
     std::vector<std::string> warnings;
     std::map<std::string, Origin>
         origins;  // by canonical name, of the fields that are not at a plain default

@@ -10,6 +10,7 @@
 #include "app/adapters/watched_file.hpp"
 #include "app/models/stored_models.hpp"
 #include "app/retention/removed_models.hpp"
+#include "app/serve/serve_folders.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -105,9 +106,40 @@ void ModelReconciler::tick() {
     if (at >= writes_due_) {
         writes_due_ = at + write_retry_wait;
         reader_.retry_writes();
+        regain_journals();
     }
     if (parts_.budget != nullptr && at >= retention_due_ && !round_is_due_ && !in_round_) delete_old_data();
     read_desired();
+}
+
+// A model that began without its journal restarts once it can have one, unless that would lose a pause or an
+// event.
+void ModelReconciler::regain_journals() {
+    const auto missed_folder = [this](const std::string& name) -> std::optional<std::string> {
+        const ModelRecord* record = parts_.table.find(name);
+        if (record == nullptr || !record->running || record->in_transit) return std::nullopt;
+        ServedDeployment& deployment = deployment_of(*record);
+        if (deployment.config().journal.dir || !deployment.api().schedules().is_stored()) return std::nullopt;
+        return record->running->loaded.config.journal.dir;
+    };
+    std::map<std::string, std::string> missed;
+    for (const auto& deployment : parts_.deployments) {
+        if (const auto folder = missed_folder(deployment->name())) missed[deployment->name()] = *folder;
+    }
+    if (missed.empty() || std::exchange(tries_journals_, true)) return;
+    workers_.run(disk_lane, [this, missed_folder, missed]() mutable {
+        std::erase_if(missed, [](const auto& one) { return !takes_journal(one.second); });
+        return [this, missed_folder, missed] {
+            tries_journals_ = false;
+            for (const auto& [name, folder] : missed) {
+                if (stopping_ || missed_folder(name) != folder) continue;
+                spdlog::info("{}{}restarting its planner, because {} can now be written", name,
+                             name.empty() ? "" : ": ", folder);
+                stop(*parts_.table.find(name));
+                enqueue(name);
+            }
+        };
+    });
 }
 
 void ModelReconciler::delete_old_data() {

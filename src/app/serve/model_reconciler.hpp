@@ -78,6 +78,7 @@ private:
     void watch_labels(LabelWatch&);
     void watch_engine_search(ModelRecord&, LabelWatch&);
     void delete_old_data();
+    void regain_journals();
     void read_desired();
     void take(const DesiredModels&);
     void report_removal(const ModelRecord&) const;
@@ -126,6 +127,7 @@ private:
     std::optional<traffic::Ticker> ticker_;
     UnplannedPods unplanned_{parts_.io, process_.config, environment_};
     TimePoint writes_due_{};
+    bool tries_journals_ = false;
     ModelReader reader_;
     WorkerLanes workers_;
 };

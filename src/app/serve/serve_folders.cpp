@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <unistd.h>
 
@@ -50,6 +51,8 @@ bool must_drop(const LoadedConfig& loaded, const std::string& field, const std::
 
 }  // namespace
 
+bool takes_journal(const std::string& folder) { return write_error(folder, true) == 0; }
+
 void drop_unwritable_defaults(LoadedConfig& loaded) {
     AppConfig& config = loaded.config;
     if (config.decisions.store == StoreKind::file) {
@@ -61,7 +64,7 @@ void drop_unwritable_defaults(LoadedConfig& loaded) {
     }
     if (config.journal.dir && must_drop(loaded, "journal.dir", *config.journal.dir,
                                         "there is no journal, so a restart loses the learned models")) {
-        config.journal.dir.reset();
+        loaded.unwritable_journal = std::exchange(config.journal.dir, std::nullopt);
         if (loaded.share) loaded.share->journal_dir.reset();
     }
     if (config.report.interval_hours &&

@@ -24,6 +24,10 @@ explain::Conditions ServedDeployment::conditions() {
     if (budget_conditions) std::ranges::move(budget_conditions(), std::back_inserter(found));
     if (traffic_.async && !traffic_.async->problem().empty())
         found.push_back({ConditionType::dispatcher, traffic_.async->problem()});
+    if (loaded_.unwritable_journal)
+        found.push_back(
+            explain::remark("There is no journal, because " + *loaded_.unwritable_journal +
+                            " cannot be written. A restart loses the ledger and what was learned."));
     if (!meter_->trouble().empty()) found.push_back(explain::remark("Ledger: " + meter_->trouble()));
     return condition_watch_->look(std::move(found), budget_conditions != nullptr);
 }
