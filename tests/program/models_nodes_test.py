@@ -334,6 +334,16 @@ class Costs(NodesCase):
             self.assertEqual({row["model"]: row["namespace"] for row in rows}, {"a_chat": "a", "b_code": "b"})
         self.assertEqual(self.counts(chat), [])
 
+    def test_a_model_has_the_price_of_its_nodes_and_follows_an_edit(self) -> None:
+        self.add_nodes("n1")
+        self.add_nodes("n2", gpu_type="NVIDIA-L4")
+        self.start(self.add_model("chat", "n1 n2", needs=2), settings=WHOLE_NODES | {"gpu_price": 9, "gpu_prices": {"H100": 4, "L4": 1}})
+        for edit, cost in ({}, 10), ({"gpu_prices": {"H100": 4, "L4": 2}}, 12), ({"gpu_prices": {"L4": 2}, "gpu_price": 5}, 14):
+            self.planner.configure(edit)
+            self.wait_equal(lambda: (self.planner.running()["a_chat"]["cost_per_hour"], self.nodes().get("cost_per_hour", {}).get("models")),
+                            (cost, cost))
+        self.assertNotIn("restart", self.planner.program.err.text)
+
     def test_wrong_prices_are_named(self) -> None:
         for settings, says in (({"gpu_price": -1}, "gpu_price: must be"), ({"gpu_prices": [1]}, "gpu_prices: must be"),
                                ({"gpu_prices": {"L4": "cheap"}}, "gpu_prices: L4: must be a price"),

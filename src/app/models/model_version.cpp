@@ -10,6 +10,11 @@
 namespace dynaplan::app {
 namespace {
 
+bool of_usage(std::string_view path) {
+    return path == "price" || path == "prefill_price" || path == "gpu_price" || path == "gpu_prices" ||
+           path == "prepaid" || path == "baseline";
+}
+
 void add_planner_changes(const PlannerConfig& before, const PlannerConfig& after, ChangedSettings& changed) {
     for (const auto& [name, value] : changes_between(before, after)) {
         if (name == "max_gpu_budget") continue;
@@ -51,15 +56,14 @@ ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig&
                                  before.origins.contains(path) == after.origins.contains(path);
         if (derived || (same_origin && field.get(was) == field.get(now))) continue;
         auto& other = of_process(path) ? changed.of_process : changed.of_deployment;
-        const bool of_usage =
-            path == "price" || path == "prefill_price" || path == "prepaid" || path == "baseline";
-        (of_usage ? changed.while_running : other).push_back(path);
+        (of_usage(path) ? changed.while_running : other).push_back(path);
     }
     for (const ListField& field : list_fields()) {
         if (field.is_pools ? was.pools == now.pools : list_text(field, was) == list_text(field, now))
             continue;
         auto& other = of_process(field.path) ? changed.of_process : changed.of_deployment;
-        (field.schedules != nullptr ? changed.while_running : other).emplace_back(field.path);
+        (field.schedules != nullptr || of_usage(field.path) ? changed.while_running : other)
+            .emplace_back(field.path);
     }
     // The planner and the program both know the pools.
     std::ranges::sort(changed.of_deployment);

@@ -130,6 +130,32 @@ std::optional<ledger::NodeRates> NodePlanner::rates_of(const cluster::NodeSurvey
     return rates;
 }
 
+void NodePlanner::price_models(const cluster::NodeSurvey& survey) {
+    priced_.clear();
+    if (price_.gpu_types.empty() || !survey.knows_cluster()) return;
+    std::map<std::string, std::optional<double>> prices;
+    for (const cluster::SurveyedNode& node : survey.nodes()) {
+        const auto [price, is_new] =
+            prices.try_emplace(node.entry != nullptr ? node.entry->facts.gpu_type : "");
+        if (is_new) price->second = gpu_price_of(price_, price->first);
+        for (const std::size_t i : node.pods) {
+            if (survey.pods()[i].use != cluster::GpuUse::model) continue;
+            const auto gpus = static_cast<double>(survey.facts().pods[i].gpus.count());
+            PricedGpus& own = priced_[std::string{survey.pods()[i].owner}];
+            own.gpus += gpus;
+            own.cost = own.cost && price->second
+                           ? std::optional{*own.cost + gpus * price->second.value_or(0.0)}
+                           : std::nullopt;
+        }
+    }
+}
+
+std::optional<double> NodePlanner::gpu_price_on_nodes(const std::string& model) const {
+    const auto found = priced_.find(model);
+    if (found == priced_.end() || !found->second.cost || found->second.gpus <= 0.0) return std::nullopt;
+    return found->second.cost.value_or(0.0) / found->second.gpus;
+}
+
 void NodePlanner::plan() {
     plans_soon_ = false;
     plan_after(node_plan_interval);
@@ -143,6 +169,7 @@ void NodePlanner::plan() {
                 events.emplace_back(all.owners[w], NodesPlanned{});
             if (all.list[w].ask) events.back().second.role[all.list[w].role] = planned.terms_of(w);
         }
+        price_models(planned);
         const bool leads =
             std::ranges::any_of(deployments_, [](const auto& one) { return one->service().leading(); });
         meter_.observe({seconds_of(connector::uptime()), seconds_of(connector::wall_time())},

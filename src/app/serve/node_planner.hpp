@@ -34,14 +34,15 @@ public:
                 const LoadedConfig& loaded);
 
     // Fails if kubernetes.whole_nodes is set, and there are no credentials.
-    [[nodiscard]]  // `models_start`: some models are not known or do not run yet, so their pods look like
-                   // those of others.
-    Result<void>
-    start(const Environment&, std::function<bool()> models_start);
+    // `models_start`: some models are not known or do not run yet, so their pods look like those of others.
+    [[nodiscard]] Result<void> start(const Environment&, std::function<bool()> models_start);
     // Call after each change of a deployment's service.
     void look(ServedDeployment&);
     // The pods that this decision of the deployment removes, as far as that can be known.
     [[nodiscard]] runtime::Removals choose(ServedDeployment&, const ScaleTo&);
+    void set_prices(const PriceConfig& price) { price_ = price; }
+    // The mean price of the GPUs that the model's pods have, if their nodes are known and priced.
+    [[nodiscard]] std::optional<double> gpu_price_on_nodes(const std::string& model) const;
     void quiet();
     void finish(std::chrono::steady_clock::time_point until);
 
@@ -61,11 +62,17 @@ private:
     [[nodiscard]] std::string problem() const;
     void plan_after(std::chrono::milliseconds);
     void plan();
+    void price_models(const cluster::NodeSurvey&);
 
     boost::asio::io_context& io_;
     const Deployments& deployments_;
     KubernetesConfig kubernetes_;
     PriceConfig price_;
+    struct PricedGpus {
+        double gpus = 0.0;
+        std::optional<double> cost = 0.0;
+    };
+    std::map<std::string, PricedGpus> priced_;  // by model
     std::optional<connector::ClusterWatch> cluster_;
     NodeMeter meter_;
     std::map<std::string, PerRole<std::optional<NodeAsk>>> asks_;  // of the last plan, by deployment

@@ -210,6 +210,7 @@ void ServedDeployment::start() {
     service_->store_is_stale = [this] { return store_->stale(); };
     service_->on_change = [this] { after_change(); };
     service_->study_apart = [this](Series series, std::string state) { study(series, std::move(state)); };
+    parts_.nodes.set_prices(config_.price);
     service_->start(leads_);
     running_ = true;
     start_pauses();
@@ -240,8 +241,12 @@ void ServedDeployment::measure_usage() {
         return kubernetes_ ? kubernetes_->fleet().holding(role, pool) : std::nullopt;
     };
     const auto type_of = [this](Role role, const std::string& pool) { return gpu_types(role, pool).next; };
+    PriceConfig price = config_.price;
+    if (!price.gpu_types.empty()) {  // for pods that select no type
+        if (const auto on_nodes = parts_.nodes.gpu_price_on_nodes(display_name())) price.gpu = on_nodes;
+    }
     std::optional<ledger::Rates> rates =
-        rates_of(*service_, config_.price, holding, config_.pools, type_of, restored_at_);
+        rates_of(*service_, price, holding, config_.pools, type_of, restored_at_);
     // The limit that a shared budget grants follows the planner's own wishes, so it binds no baseline.
     const std::optional<DeploymentShare>& share = loaded_.share;
     const std::int64_t budget =
@@ -401,6 +406,7 @@ Result<void> ServedDeployment::reload(LoadedConfig loaded, std::optional<LoadedC
     if (loaded.config.price.baseline != config_.price.baseline)
         meter_->state_baseline(loaded.config.price.baseline, config_.planner.mode);
     loaded_.config.price = loaded.config.price;
+    parts_.nodes.set_prices(config_.price);
     loaded_.share = loaded.share;
     set_schedules(loaded.config.schedules);
     if (!changes_between(before, api_->pauses().configured()).empty()) api_->control().next_revision();
