@@ -104,6 +104,8 @@ class SeveralDeployments(LiveCase):
                 ({"namespace_budgets": {"a": 8}}, 2, "namespace_budgets.a: must be a map"),
                 ({"namespace_budgets": {"a": {"gpus": 8}}}, 2, "a namespace has max_gpus and weight"),
                 ({"namespace_budgets": {"a": {"weight": 0}}}, 2, "namespace_budgets.a.weight: must be"),
+                ({"namespace_budgets": {"teama": {}}, "deployments": None, "environment": "kubernetes",
+                  "kubernetes.discover_namespaces": ["team-a"]}, 0, "namespace_budgets.teama: has no effect"),
                 ({"namespace_budgets": {"Team A": {}}}, 2, "must name a Kubernetes namespace")):
             with self.subTest(message):
                 config = {key: value for key, value in (json.loads(self.config().read_text()) | settings).items() if value}

@@ -231,6 +231,18 @@ void add_model_defaults(const ConfigRequest& request, SplitDocument split, Loade
     loaded.defaults = ModelDefaults{std::move(split), std::move(defaults)};
 }
 
+// Listed models can be in any namespace, so this is for a file without any.
+void warn_of_unwatched_budgets(LoadedDeployments& loaded) {
+    const std::vector<std::string>& watched = loaded.first().config.kubernetes.discover_namespaces;
+    if (std::ranges::count(watched, "*") > 0) return;
+    for (const budget::Quota& quota : loaded.document.quotas.namespaces) {
+        if (quota.name != budget::any_other && std::ranges::count(watched, quota.name) == 0)
+            loaded.warnings.push_back(
+                "namespace_budgets." + quota.name +
+                ": has no effect, because kubernetes.discover_namespaces lacks that namespace");
+    }
+}
+
 }  // namespace
 
 bool of_process(std::string_view path) {
@@ -391,6 +403,7 @@ LoadedDeployments load_deployments(const ConfigRequest& request) {
         add_new(one.problems, loaded.problems);
         add_new(one.warnings, loaded.warnings);
     }
+    if (names.empty() && loaded.defaults) warn_of_unwatched_budgets(loaded);
     if (!names.empty() && loaded.ok()) loaded.problems = deployment_conflicts(loaded.list);
     return loaded;
 }

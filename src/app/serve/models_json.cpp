@@ -47,11 +47,19 @@ void write_models(wire::JsonWriter& w, const ModelTable& table) {
 }
 
 void write_teams(wire::JsonWriter& w, const std::vector<std::unique_ptr<ServedDeployment>>& deployments,
-                 const ServeBudget& budget) {
+                 const ModelTable& table, const ServeBudget& budget) {
     std::map<std::string, Team> teams;
+    for (const auto& [name, record] : table.records()) {
+        if (!record.unplanned) continue;
+        teams[record.name_space].gpus += static_cast<double>(record.unplanned->gpus.count());
+        if (!record.running) ++teams[record.name_space].models;
+    }
     for (const auto& deployment : deployments) {
         Team& team = teams[budget_namespace(*deployment)];
-        const ledger::Rates rates = deployment->meter().rates().value_or(ledger::Rates{});
+        ledger::Rates rates = deployment->meter().rates().value_or(ledger::Rates{});
+        if (const ModelRecord* record = table.find(deployment->name());
+            record != nullptr && record->unplanned)
+            rates.gpus = 0.0;  // they are counted above
         ++team.models;
         team.gpus += rates.gpus;
         if (deployment->service().planner().config().measure_only) team.measured_gpus += rates.gpus;

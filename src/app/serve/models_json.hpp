@@ -14,8 +14,8 @@ namespace dynaplan::app {
 
 // The members `models` and `models_listed` of GET /v1/status.
 void write_models(wire::JsonWriter&, const ModelTable&);
-// Its member `teams`: the sums of the running models of each namespace.
-void write_teams(wire::JsonWriter&, const std::vector<std::unique_ptr<ServedDeployment>>&,
+// Its member `teams`: the sums of the models of each namespace that run or hold GPUs.
+void write_teams(wire::JsonWriter&, const std::vector<std::unique_ptr<ServedDeployment>>&, const ModelTable&,
                  const ServeBudget&);
 
 // What the record says: that the model is not scaled, or that settings are refused.

@@ -67,7 +67,7 @@ Result<std::string> ServedDeployment::settle_pause(const std::optional<wire::Pau
     if (pause && !found) {  // without the right to annotate, an operator must still be able to pause
         if (const auto kept = store_pause(pause); !kept)
             return failure(problem + ", and " + kept.error().message);
-        return problem + "; the pause is in the decision store instead";
+        return problem + "; the pause is in force, and will be kept in the decision store instead";
     }
     if (!in_force && !annotated) return failure(problem + "; use kubectl annotate");
     if (!in_force && !api_->schedules().leads())

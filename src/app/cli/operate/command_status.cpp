@@ -132,8 +132,13 @@ std::string status_text(const nlohmann::ordered_json& status) {
         for (const std::string& note : row.value("notes", std::vector<std::string>{}))
             notes += printable(rows.back().front() + ": " + note) + '\n';
     }
-    for (const auto& model : status.value("models", nlohmann::ordered_json::array()))
-        gpus = gpus ? std::optional{*gpus + number_at(model, "gpus").value_or(0.0)} : std::nullopt;
+    if (!status.value("models_listed", true)) gpus.reset();
+    for (const auto& model : status.value("models", nlohmann::ordered_json::array())) {
+        const std::string state = model.value("state", "");
+        const auto own = number_at(model, "gpus");
+        const bool is_unknown = !own && (state == "starting" || state == "failed");
+        gpus = gpus && !is_unknown ? std::optional{*gpus + own.value_or(0.0)} : std::nullopt;
+    }
     const auto budget = number_at(status, "budget");
     add_states(rows, status.value("models", nlohmann::ordered_json::array()));
     return table_text(rows) + teams_text(status.value("teams", nlohmann::ordered_json::array())) +

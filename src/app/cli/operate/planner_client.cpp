@@ -88,6 +88,13 @@ PlannerAnswer call_planner(const ModelOptions& options, const std::string& metho
         if (own == *name) return send_to(*place, method, own_target, body);
         choices += (choices.empty() ? "" : ", ") + printable(own);
     }
+    for (const auto& model : status->value("models", nlohmann::ordered_json::array())) {
+        if (model.value("name", "") != *name) continue;
+        return tl::unexpected{CommandFailure{
+            exit_code::usage,
+            "the model " + wire::in_quotes(*name) +
+                " does not run; dynaplan status tells why, and dynaplan usage without a name has its cost"}};
+    }
     return tl::unexpected{CommandFailure{
         exit_code::usage, "unknown model " + wire::in_quotes(*name) + "; choose one of: " + choices}};
 }

@@ -70,8 +70,9 @@ function modelsTile(models) {
 function gpusTile(models, budget) {
   const counting = sumOf(models, ({row, record}) => record?.gpus ?? (row?.measure_only ? 0 : row?.gpus ?? 0));
   const measured = sumOf(models, ({row, record}) => row?.measure_only && record?.gpus === undefined ? row.gpus ?? 0 : 0);
-  if (budget === null) return tile('GPUs', number(counting + measured, 9), 'in use');
-  return tile('GPUs', `${number(counting, 9)} / ${budget}`, `in use / budget${measured ? `; ${number(measured, 9)} more are only measured` : ''}`);
+  const more = models.some(({row, record}) => !row && record?.gpus === undefined && ['starting', 'failed'].includes(record?.state)) ? '+' : '';
+  if (budget === null) return tile('GPUs', number(counting + measured, 9) + more, 'in use');
+  return tile('GPUs', `${number(counting, 9)}${more} / ${budget}`, `in use / budget${measured ? `; ${number(measured, 9)} more are only measured` : ''}`);
 }
 
 function overviewTiles(models, {deployments, budget}) {
