@@ -252,6 +252,7 @@ std::vector<port::ScrapeTarget> endpoint_targets(std::vector<wire::ServiceEndpoi
          wire::join_groups(std::move(endpoints), options.pods_per_replica.value_or(1))) {
         targets.push_back({url_of(endpoint.authority), endpoint.name, options.role,
                            state_of(endpoint.terminating, endpoint.serving)});
+        targets.back().lacks_pods = endpoint.lacks_pods;
         for (const std::string& authority : endpoint.more_authorities)
             targets.back().more_urls.push_back(url_of(authority));
     }

@@ -33,6 +33,7 @@ struct ScrapeTarget {
     bool partial_pages = false;            // together they are the page of one server
     std::int64_t ranks = 0;                // that they must show; 0 if it is unknown
     bool probed = true;                    // false if its pod is ready as soon as it runs
+    bool lacks_pods = false;               // so it is no replica, whatever its pages show
 
     void move_to(const PagePlace& place) {
         url = place.urls.front();

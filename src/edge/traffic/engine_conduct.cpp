@@ -39,7 +39,7 @@ bool EngineConduct::loads(bool probed, bool sibling_answered) const {
 }
 
 std::optional<bool> EngineConduct::serves(const port::ScrapeTarget& target, bool sibling_answered) const {
-    if (target.state == port::PodState::unready && works()) return true;
+    if (target.state == port::PodState::unready && !target.lacks_pods && works()) return true;
     if (target.state == port::PodState::ready && loads(target.probed, sibling_answered)) return false;
     return std::nullopt;
 }

@@ -14,7 +14,9 @@ class FakeVllm6(FakeVllm):
 
 class ServiceDiscovery(WorkloadCase):
     def endpoint(self, number: int, **conditions) -> dict:
-        self.closing(FakeVllm(CALM, f"127.0.0.{number}", self.engine_port))
+        """An unready pod gets no requests. If it ran some, it would count as a replica."""
+        serves = conditions.get("serving", conditions.get("ready", True))
+        self.closing(FakeVllm(CALM if serves else 0, f"127.0.0.{number}", self.engine_port))
         return {"addresses": [f"192.0.2.{number}"], "conditions": conditions, "targetRef": {"kind": "Pod", "name": f"pod-{number}"}}
 
     def create_slice(self, name: str, *endpoints: dict, service: str = "vllm", family: str = "IPv4", port: int = 0) -> None:

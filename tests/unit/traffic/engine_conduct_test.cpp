@@ -43,6 +43,9 @@ TEST_CASE("engine conduct: a pod that has failed its probe serves while it runs 
     CHECK_FALSE(conduct.serves(unready, true).has_value());  // it warms up
     conduct.note_ready();
     CHECK(conduct.serves(unready, true) == true);
+    port::ScrapeTarget part = unready;
+    part.lacks_pods = true;
+    CHECK_FALSE(conduct.serves(part, true).has_value());
     conduct.note_failure(ScrapeResult::timeout, Seconds{50.0});
     CHECK(conduct.serves(unready, true) == true);
     conduct.note_page(false, Seconds{51.0});

@@ -99,7 +99,8 @@ std::vector<ServiceEndpoint> join_groups(std::vector<ServiceEndpoint> pods, std:
     }
     std::vector<ServiceEndpoint> endpoints;
     for (auto& [name, entry] : groups) {
-        entry.first.serving = entry.first.serving && entry.second >= size;
+        entry.first.lacks_pods = entry.second < size;
+        entry.first.serving = entry.first.serving && !entry.first.lacks_pods;
         endpoints.push_back(std::move(entry.first));
     }
     return endpoints;

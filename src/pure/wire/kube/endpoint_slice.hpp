@@ -18,6 +18,7 @@ struct ServiceEndpoint {
     bool terminating = false;
     bool serving = false;
     std::vector<std::string> more_authorities{};  // of its other ports and pods
+    bool lacks_pods = false;                      // of its group
 };
 
 struct EndpointSlice {
