@@ -167,10 +167,11 @@ void Pipeline::feed_back(const TickStages& stages, const std::optional<MeasuredO
         const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
                           c.tick.stuck == Replicas{0};
         const double missed = telling ? std::min(1.0, excess.ttft + excess.itl) : 0.0;
-        // With pools, the mix covers losses.
-        if (!config_.pools.empty()) {
+        if (!config_.pools.empty())
             state(role).capacity.budget().charge(c.market.elapsed, down ? 1.0 : missed, c.market.after_loss,
                                                  role, config_);
+        if (stages.allocated[role].mixed) {  // the mix covers losses
+            state(role).losses = {};
         } else if (c.tick.rules.has(Rule::lost_replicas)) {
             state(role).losses.observe(c.tick, down && !c.demand.traffic.idle ? 1.0 : missed,
                                        c.losses.share > 0.0);
