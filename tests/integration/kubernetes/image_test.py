@@ -124,8 +124,10 @@ class Image(WorkloadCase):
                 (source / "namespace").write_text(self.namespace)
             script.append(["mount", "--bind", "--mkdir", "--options", "ro" if mount.get("readOnly") else "rw", source, target])
         self.assertTrue(container["securityContext"]["readOnlyRootFilesystem"])
-        variables = [f"{variable['name']}={pod['metadata'][variable['valueFrom']['fieldRef']['fieldPath'].removeprefix('metadata.')]}"
-                     for variable in container["env"]]
+        variables = []
+        for variable in container["env"]:
+            field = variable.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath")
+            variables.append(f"{variable['name']}={pod['metadata'][field.removeprefix('metadata.')] if field else variable['value']}")
         variables += ["KUBERNETES_SERVICE_HOST=127.0.0.1", f"KUBERNETES_SERVICE_PORT={self.cluster.port}"]
         as_user = ["setpriv", "--reuid", ids["runAsUser"], "--regid", ids["runAsGroup"], "--groups", ids["fsGroup"], "--no-new-privs",
                    "--bounding-set=-all", "--pdeathsig=keep"]
