@@ -340,8 +340,8 @@ class Costs(NodesCase):
         self.start(self.add_model("chat", "n1 n2", needs=2), settings=WHOLE_NODES | {"gpu_price": 9, "gpu_prices": {"H100": 4, "L4": 1}})
         for edit, cost in ({}, 10), ({"gpu_prices": {"H100": 4, "L4": 2}}, 12), ({"gpu_prices": {"L4": 2}, "gpu_price": 5}, 14):
             self.planner.configure(edit)
-            self.wait_equal(lambda: (self.planner.running()["a_chat"]["cost_per_hour"], self.nodes().get("cost_per_hour", {}).get("models")),
-                            (cost, cost))
+            self.wait_equal(lambda: self.planner.running()["a_chat"]["cost_per_hour"], cost)
+            self.wait_equal(lambda: self.nodes().get("cost_per_hour", {}).get("models"), cost)
         self.assertNotIn("restart", self.planner.program.err.text)
 
     def test_wrong_prices_are_named(self) -> None:

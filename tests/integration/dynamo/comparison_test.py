@@ -84,7 +84,7 @@ class Report(Case):
         for rows in ([], lowered):
             self.store(*stored, *rows, name=STORED)
             self.tool("--publish")
-            self.assertEqual("set to 80 in hindsight" in (self.root / "README.md").read_text(), bool(rows))
+            self.assertEqual("lowered to 80, which was chosen in hindsight" in (self.root / "README.md").read_text(), bool(rows))
             self.assertEqual("its GPU-hours on 7 fleets" in (self.root / "README.md").read_text(), bool(rows))
             self.assertEqual("with a lower `slo_attainment` | all |" in (self.root / report.PAGE).read_text(), bool(rows))
 
