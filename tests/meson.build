@@ -77,7 +77,7 @@ endforeach
 # The life of a model, on a stand-in for a cluster. tools/configured_tests.py selects these by name for the sanitizers.
 models_env = get_option('b_sanitize') == 'none' ? {} : {'DYNAPLAN_CASES_AT_ONCE': '2', 'DYNAPLAN_TEST_WAIT_S': '300'}
 foreach name : ['models_failures_test', 'models_file_test', 'models_kinds_test', 'models_conditions_test',
-    'models_labels_test', 'models_limits_test', 'models_seeded_test',
+    'models_costs_test', 'models_labels_test', 'models_limits_test', 'models_seeded_test',
     'models_facts_test', 'models_nodes_test', 'models_overload_test', 'models_retention_test', 'models_start_test', 'models_states_test']
   test(name, find_program('python3'), suite: 'program', timeout: 600, depends: dynaplan, env: models_env,
     args: [files('program/' + name + '.py'), dynaplan])
