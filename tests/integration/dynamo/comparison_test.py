@@ -85,7 +85,7 @@ class Report(Case):
             self.store(*stored, *rows, name=STORED)
             self.tool("--publish")
             self.assertEqual("lowered to 80, which was chosen in hindsight" in (self.root / "README.md").read_text(), bool(rows))
-            self.assertEqual("its GPU-hours on 7 fleets" in (self.root / "README.md").read_text(), bool(rows))
+            self.assertEqual("in both figures on 7 fleets" in (self.root / "README.md").read_text(), bool(rows))
             self.assertEqual("with a lower `slo_attainment` | all |" in (self.root / report.PAGE).read_text(), bool(rows))
 
     def test_incomplete_or_mixed_results_are_not_published(self):
