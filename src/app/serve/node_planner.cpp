@@ -32,6 +32,23 @@ std::optional<Replicas> count_in(const ScaleTo& scale, const cluster::SurveyedWo
     return workload.role == Role::prefill ? scale.prefill : scale.decode;
 }
 
+// Looks the price of each GPU type up once, because a cluster has many nodes and few types.
+class NodePrices {
+public:
+    explicit NodePrices(const PriceConfig& config) : config_{config} {}
+
+    std::optional<double> of_a_gpu_on(const cluster::SurveyedNode& node) {
+        const auto [price, is_new] =
+            known_.try_emplace(node.entry != nullptr ? node.entry->facts.gpu_type : "");
+        if (is_new) price->second = gpu_price_of(config_, price->first);
+        return price->second;
+    }
+
+private:
+    const PriceConfig& config_;
+    std::map<std::string, std::optional<double>> known_;
+};
+
 }  // namespace
 
 NodePlanner::NodePlanner(boost::asio::io_context& io, boost::asio::thread_pool& ledgers,
@@ -111,20 +128,18 @@ std::optional<ledger::NodeRates> NodePlanner::rates_of(const cluster::NodeSurvey
         return std::nullopt;
     ledger::NodeRates rates;
     if (survey.knows_cluster()) rates = {.paid_nodes = 0.0, .cost_per_hour = ledger::GpuParts{}};
-    std::map<std::string, std::optional<double>> prices;
+    NodePrices prices{price_};
     for (const cluster::SurveyedNode& node : survey.nodes()) {
         rates.model_nodes += cluster::holds_models(survey, node) ? 1.0 : 0.0;
         if (!rates.paid_nodes) continue;
         *rates.paid_nodes += 1.0;
-        const auto [price, is_new] =
-            prices.try_emplace(node.entry != nullptr ? node.entry->facts.gpu_type : "");
-        if (is_new) price->second = gpu_price_of(price_, price->first);
-        if (!price->second) rates.cost_per_hour.reset();
+        const std::optional<double> price = prices.of_a_gpu_on(node);
+        if (!price) rates.cost_per_hour.reset();
         const auto [models, spare, other, idle] = cluster::gpus_of(survey, node);
         const ledger::GpuParts parts{models, spare, other, idle};
         for (std::size_t i = 0; i < parts.size(); ++i) {
             rates.gpus.at(i) += parts.at(i);
-            if (rates.cost_per_hour) rates.cost_per_hour->at(i) += parts.at(i) * price->second.value_or(0.0);
+            if (rates.cost_per_hour) rates.cost_per_hour->at(i) += parts.at(i) * price.value_or(0.0);
         }
     }
     return rates;
@@ -133,19 +148,16 @@ std::optional<ledger::NodeRates> NodePlanner::rates_of(const cluster::NodeSurvey
 void NodePlanner::price_models(const cluster::NodeSurvey& survey) {
     priced_.clear();
     if (price_.gpu_types.empty() || !survey.knows_cluster()) return;
-    std::map<std::string, std::optional<double>> prices;
+    NodePrices prices{price_};
     for (const cluster::SurveyedNode& node : survey.nodes()) {
-        const auto [price, is_new] =
-            prices.try_emplace(node.entry != nullptr ? node.entry->facts.gpu_type : "");
-        if (is_new) price->second = gpu_price_of(price_, price->first);
+        const std::optional<double> price = prices.of_a_gpu_on(node);
         for (const std::size_t i : node.pods) {
             if (survey.pods()[i].use != cluster::GpuUse::model) continue;
             const auto gpus = static_cast<double>(survey.facts().pods[i].gpus.count());
             PricedGpus& own = priced_[std::string{survey.pods()[i].owner}];
             own.gpus += gpus;
-            own.cost = own.cost && price->second
-                           ? std::optional{*own.cost + gpus * price->second.value_or(0.0)}
-                           : std::nullopt;
+            own.cost =
+                own.cost && price ? std::optional{*own.cost + gpus * price.value_or(0.0)} : std::nullopt;
         }
     }
 }

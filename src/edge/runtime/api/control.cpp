@@ -177,7 +177,7 @@ net::HttpResponse Control::patch_config(const std::string& body) {
     if (!wanted) return net::error_response(net::http_status::bad_request, wanted.error().message);
     // A lower bound of its own would make the planner refuse smaller limits from the arbiter.
     if (const auto least = wanted->find("min_gpu_budget");
-        budget_shared_ && least != wanted->end() && *least != -1)
+        budget_shared() && least != wanted->end() && *least != -1)
         return net::error_response(net::http_status::unprocessable, shared_budget_problem(least.key()));
     Event event;
     wire::StepLineParser parser;
@@ -207,7 +207,7 @@ Result<PlannerConfig> Control::preview(const std::vector<NamedValue>& set) const
         const auto named = [&name](const Minimum& m) { return name == m.name; };
         if (is_minimum(name) && std::ranges::none_of(minimums_of(config.mode), named))
             return failure(name + ": not supported in mode " + std::string{to_string(config.mode)});
-        if (is_budget(name) && budget_shared_) return failure(shared_budget_problem(name));
+        if (is_budget(name) && budget_shared()) return failure(shared_budget_problem(name));
         sets_limits = sets_limits || is_minimum(name) || is_budget(name);
     }
     std::vector<NamedValue> fitted = set;

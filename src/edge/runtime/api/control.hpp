@@ -42,14 +42,11 @@ public:
     void next_revision() { ++revision_; }
     // From now on, the arbiter of several deployments sets this planner's GPU budget. `most` tells the
     // highest that it can set, or -1.
-    void share_budget(std::function<std::int64_t()> most) {
-        budget_shared_ = true;
-        most_gpus_ = std::move(most);
-    }
+    void share_budget(std::function<std::int64_t()> most) { most_gpus_ = std::move(most); }
     [[nodiscard]] std::int64_t most_gpus() const {
-        return budget_shared_ ? most_gpus_() : service_.planner().config().max_gpu_budget;
+        return budget_shared() ? most_gpus_() : service_.planner().config().max_gpu_budget;
     }
-    [[nodiscard]] bool budget_shared() const { return budget_shared_; }
+    [[nodiscard]] bool budget_shared() const { return most_gpus_ != nullptr; }
 
 private:
     [[nodiscard]] net::HttpResponse patch_config(const std::string& body);
@@ -58,7 +55,6 @@ private:
     Service& service_;
     std::function<void(const std::string&)> told_;
     std::int64_t revision_ = 0;
-    bool budget_shared_ = false;
     std::function<std::int64_t()> most_gpus_;
 };
 
