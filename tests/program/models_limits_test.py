@@ -44,6 +44,8 @@ class Disk(ModelsCase):
         code = self.cluster.add_model("a", "code", min_replicas=2)
         planner.wait_replicas(code, 2)
         self.assertRegex(planner.command("status").stdout, "a_code: There is no journal, because .*a_code cannot be written")
+        usage = planner.command("usage", "a_code")
+        self.assertIn("there is no journal, so the ledger begins anew", usage.stdout + usage.stderr)
         resource.prlimit(planner.program.process.pid, resource.RLIMIT_FSIZE, unlimited)
         planner.wait_for(lambda: list(planner.folder.rglob("a_code.ledger")) and list(planner.folder.rglob("a_code/*.journal")),
                          "code has a ledger and a journal")

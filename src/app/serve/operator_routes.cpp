@@ -120,7 +120,7 @@ void answer_history(const OperatorScope& scope, const std::shared_ptr<int>& wait
                                        if (running != ledgers.end())
                                            return history_json(name, *running->second, query);
                                        if (!folder)
-                                           return failure("no such model runs, and there is no journal.dir");
+                                           return failure("no such model runs, and there is no journal");
                                        return stored_history(*folder, name, query);
                                    });
     }
