@@ -174,11 +174,13 @@ void Candidates::run(const Round& round, const Conditions& c) {
             if (exceeded) own.excess->totals.add(round.totals);
         }
         if (round.fresh) std::ranges::fill(own.waiting, 0.0F);
-        for (std::size_t rule = 0; rule < rule_count; ++rule) {
+        // The compiler vectorizes these loops only one by one.
+        for (std::size_t rule = 0; rule < rule_count; ++rule)
             own.paid[rule] = kept * own.paid[rule] + std::max(counts.paid.at(rule), floor) * seconds;
-            own.missed[rule] *= kept;
-            own.aside[rule] *= kept;
-            own.running[rule] *= kept;
+        for (std::vector<float>* sums : {&own.missed, &own.aside, &own.running}) {
+            for (std::size_t rule = 0; rule < rule_count; ++rule) (*sums)[rule] *= kept;
+        }
+        for (std::size_t rule = 0; rule < rule_count; ++rule) {
             const double ready =
                 static_cast<double>(std::max(counts.ready.at(rule), floor)) + c.quick_replicas;
             if (own.waiting[rule] <= 0.0F && demand <= ready) continue;

@@ -92,18 +92,22 @@ void BatchLimits::cap(double sequences) {
 
 void BatchLimits::close(double elapsed, bool expire) {
     if (peak_.sequences <= idle_batch) elapsed = 0.0;
+    const double peak = peak_.sequences;
+    if (expire) peak_ = std::exchange(recent_, {});
+    // Most engines have learned no limit, so nothing ages.
+    const double limits = learned_.sequences + learned_.kv_tokens + mean_limit_ + mean_kv_;
+    if (limits + valid_s_ + mean_valid_s_ + reached_s_ + expired_s_ <= 0.0) return;
     // Batches that often reach the limit and never pass it confirm it, at no cost in misses.
-    if (proved_ && reached_s_ >= confirming_s && peak_.sequences <= learned_.sequences)
+    if (proved_ && reached_s_ >= confirming_s && peak <= learned_.sequences)
         valid_s_ = std::max(valid_s_, confirmed_valid_s);
     if (reached_s_ > 0.0) reached_s_ *= std::exp(-elapsed / max_evidence_s);
     valid_s_ = std::max(0.0, valid_s_ - elapsed);
     // An expired number of slots returns if batches reach it again before any has passed it.
     expired_s_ = valid_s_ <= 0.0 && learned_.sequences > 0.0 ? expired_s_ + elapsed : 0.0;
-    const bool may_return = peak_.sequences <= learned_.sequences && expired_s_ < longest_expired_s;
+    const bool may_return = peak <= learned_.sequences && expired_s_ < longest_expired_s;
     if (valid_s_ <= 0.0) learned_ = {.sequences = may_return ? learned_.sequences : 0.0};
     mean_valid_s_ = mean_limit_ + mean_kv_ > 0.0 ? mean_valid_s_ - elapsed : 0.0;
     if (mean_valid_s_ <= 0.0) mean_limit_ = mean_kv_ = mean_valid_s_ = 0.0;
-    if (expire) peak_ = std::exchange(recent_, {});
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "plan/pipeline/measure/prefetch.hpp"
 #include "plan/pipeline/measure/scales.hpp"
 #include "plan/pipeline/measure/selection.hpp"
 
@@ -244,7 +245,9 @@ void Meter::close_engines(const Work& work) {
     double known_cap = 0.0;
     double lowest_peak = HUGE_VAL;
     double clients = 0.0;
-    for (const Engine& e : engines_) {
+    for (std::size_t i = 0; i < engines_.size(); ++i) {
+        prefetch_ahead(engines_, i);
+        const Engine& e = engines_[i];
         if (e.working) slowdowns.push_back(e.modelled);
         clients += ratio(e.held_s, std::max(e.busy_s, engine_s - 2.0 * e.last_s));
         arrivals += std::max(0.0, e.arrivals);
@@ -336,10 +339,11 @@ void Meter::update_cost() {
     pass_tokens_ = 0.0;
     double pass_prompts = 0.0;
     const bool unequal = rules_.has(Rule::unequal_engines);
+    const bool cards_hold = pools_.empty() && shared_kv_ <= 0.0 && slots_.slots() <= 0.0;
     for (const Engine& e : engines_) {
         if (!e.working) continue;
         EngineTraits& own = traits.emplace_back();
-        own.limits = e.batch.limits(known_limits(e));
+        own.limits = e.batch.limits(cards_hold ? e.card : known_limits(e));
         pass_tokens_ = std::max(pass_tokens_, e.pass_tokens);
         own.limits.pass_tokens = cost_.limits.pass_tokens;
         pass_prompts = std::max(pass_prompts, own.limits.pass_prompts);

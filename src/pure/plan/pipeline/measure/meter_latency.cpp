@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "plan/pipeline/measure/meter.hpp"
+#include "plan/pipeline/measure/prefetch.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -153,8 +154,10 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
     std::int64_t severe = 0;
     bool any_alone = false;
     double slowest = slow_engine_factor;
+    TimePoint newest = TimePoint::min();
     for (PoolSpeed& pool : pools_.all()) pool.reporting = pool.heard = pool.stuck = 0;
     for (std::size_t i = 0; i < reports.size(); ++i) {
+        prefetch_ahead(reports, i);
         const EngineObservation& report = reports[i];
         const Dialect::Engine* facts = dialect_.find(report.engine);
         if (facts == nullptr || number_of(report.engine) >= engines_.size()) continue;
@@ -173,7 +176,7 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
             slowest = e.modelled;
             s.slow = i;
         }
-        s.heard_at = std::max(s.heard_at, std::optional{late ? now : report.heard_at});
+        newest = std::max(newest, late ? now : report.heard_at);
         if (const Seconds still = (late ? report.heard_at : now) - facts->passed_at;
             still >= policy_.engine_silent && !facts->queue.empty()) {
             if (still < policy_.engine_stuck + Seconds{stuck_queue_s}) {
@@ -200,6 +203,7 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
         severe += l.severe ? 1 : 0;
         any_alone = any_alone || l.breach || e.alone_since;
     }
+    if (newest > TimePoint::min()) s.heard_at = newest;
     if (s.silent > 0 && s.heard_at) leave_out_departed(reports, *s.heard_at);
     s.backlogged = severe;
     if (s.engines <= 1 || !cost_.known) s.slow.reset();
