@@ -12,7 +12,7 @@ test('release_0_4_0_test', find_program('python3'), args: [files('release_0_4_0_
   suite: 'integration', timeout: 120)
 test('release_0_5_0_test', find_program('python3'), args: [files('release_0_5_0_test.py'), dynaplan], depends: dynaplan,
   suite: 'integration', timeout: 300)
-foreach version : ['0.6.0']
+foreach version : ['0.6.0', '0.7.0']
   test('stored by ' + version, find_program('python3'), args: [files('release_test.py'), dynaplan, version], depends: dynaplan,
     suite: 'integration', timeout: 600)
 endforeach

@@ -25,6 +25,7 @@ from release_fleet import CHAT, CODE, EARLIER_HOURS, EVENT, FORGOTTEN_S, GONE, L
 
 RELEASES = {  # the policy's revision, and the folder's SHA-256
     "0.6.0": (21, "26aed2ae3d9d415dea18691e866eb863f9fd8fb0632ada643125417e791db9f5"),
+    "0.7.0": (22, "6f55cb2e2db7210b91bbb8954c79de3faffe11600e9b236e1dd6a2b4d59f54b3"),
 }
 VERSION = sys.argv.pop(1)
 REVISION, SHA256 = RELEASES[VERSION]
