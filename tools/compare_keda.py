@@ -16,6 +16,7 @@ GENERATED = re.compile(r"(<!-- compare_keda\.py -->).*?(<!-- end -->)", re.S)
 RATES = "traces/servegen/language_m-large_aggregate_10min.csv"
 DAY_MINUTES = 1440
 SCALES = {"Small": 0.05, "Large": 0.35}  # of the trace's requests
+SETTING = 0.99  # the default slo_attainment
 CONFIG = {"mode": "agg", "ttft": 2000, "itl": 100, "max_gpu_budget": -1}
 FLEET = ["--pass-time=30,150,100,0.4", "--startup=120", "--router=least-requests", "--scrape-interval=1", "--fpm-only"]
 # By the name of the row, in the order of the table.
@@ -32,12 +33,14 @@ def cost_rows(program: Path, rates: Path, scale: float, minutes: float) -> dict[
     rows: list[dict[str, Any]] = json.loads(done.stdout)["costs"]["rows"]
     for row in rows[1:]:
         print(f"{row['name']}: {row['about']}", file=sys.stderr)
+        if row["name"] in EXAMPLES or row["name"] == "tuned HPA" and rows[0]["attainment"] < SETTING:
+            row.pop("saving", None)  # The tuned HPA pays for reaching the setting.
     return {row["name"]: row for row in rows}
 
 
 def cell(row: dict[str, Any]) -> str:
     text = f"{100 * row['attainment']:.1f}%, {row['cost']:.0f}"
-    if "saving" not in row or row["name"] in EXAMPLES:
+    if "saving" not in row:
         return text
     percent = round(100 * row["saving"])
     return text + (f" (**{percent}%**)" if percent < 0 else f" ({percent}%)")
