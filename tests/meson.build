@@ -59,7 +59,7 @@ sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/len
   include_directories: include_directories('.'), dependencies: [model_dep], build_by_default: false)
 # Likewise: build/tests/capacity_table.
 capacity_table = executable('capacity_table', 'tools/capacity_table.cpp', include_directories: include_directories('.'),
-  dependencies: [app_dep, fmt_dep], build_by_default: false)
+  dependencies: [app_flags_dep, fmt_dep], build_by_default: false)
 live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep],
   build_by_default: false)
 # Here, since it needs make_recording.

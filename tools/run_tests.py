@@ -180,7 +180,7 @@ def main(words: list[str]) -> int:
         os.environ["DYNAPLAN_LONG"] = "1"
     is_partial = bool(options.suites or options.parts or options.since)
     # A whole run also shows that the programs which no test starts still compile.
-    other_targets = ["all", "benchmarks"] if options.long else [] if is_partial or options.sanitize else ["all"]
+    other_targets = ["all", "benchmarks"] if options.long or options.ci else [] if is_partial or options.sanitize else ["all"]
     steps: list[tuple[Build, Callable[[list[Test]], list[Test]], list[str]]]
     steps = [(ADDRESS if options.sanitize else PLAIN, lambda tests: choose(tests, options), other_targets)]
     if options.sanitize and not is_partial:
