@@ -20,6 +20,13 @@ from fake_models import QUICK, Models  # noqa: E402
 
 DYNAPLAN, PICTURES = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2])
 del sys.argv[1:3]
+# The pixels of the table of savings that are out of view if its baselines are ranges.
+HIDDEN_BY_RANGES = """(() => {
+  const cells = document.querySelectorAll('#usage td:is([data-label^=Its], [data-label$=saved])');
+  for (const cell of cells) cell.textContent = 'about 13,356 (12,505 to 13,356) at 99.9%';
+  const frame = cells[0].closest('.table');
+  return frame.scrollWidth - frame.clientWidth;
+})()"""
 
 
 def rows(card: str) -> str:
@@ -62,6 +69,7 @@ class Overview(unittest.TestCase):
                 self.assertLessEqual(browser.ask("Math.max(document.documentElement.scrollWidth,"
                                                  " ...[...document.querySelectorAll('.table')].map((table) => table.scrollWidth))"), width)
                 browser.picture(PICTURES / picture, whole_page=True)
+                self.assertEqual(browser.ask(HIDDEN_BY_RANGES), 0)
                 self.assertEqual(browser.complaints, [])
         with Browser() as browser:
             browser.visit(planner.url + "/deployments/code/")
