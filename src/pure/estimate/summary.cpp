@@ -146,8 +146,11 @@ Summary summarize(const ledger::Hours& hours, const backtest::History& history,
         const std::optional<double> observed_s = observed_startup_s(advised);
         advised.startup_s = observed_s.value_or(advised.startup_s);
         summary.advised_startup = {advised.startup_s, observed_s.has_value()};
-        const Comparison& advice =
+        Comparison& advice =
             summary.advice.emplace(comparison_of(backtest::advice_of(advised), summary.totals));
+        if (summary.compared_s > 0.0)
+            advice.attainment = std::lerp(advice.attainment, 1.0 - compared.missed(),
+                                          summary.compared_s / (summary.compared_s + summary.advised_s));
         if (advice.attainment < advised.attainment) summary.marks.insert(Mark::advice_below_setting);
         if (is_under_a_day(summary.advised_s)) summary.marks.insert(Mark::advice_too_short);
     }

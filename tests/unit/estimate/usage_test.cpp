@@ -170,6 +170,20 @@ TEST_CASE("usage: advisory hours do not excuse the planner's own, and weak advic
     CHECK(!bursts.is_advice_reliable());
 }
 
+TEST_CASE("usage: the advice's attainment covers the same time as its GPU-hours") {
+    std::vector<ledger::Sample> samples = two_days();
+    for (int minute = 0; minute < 30; ++minute) {
+        ledger::Rates rates = fleet_of(24, minute < 20 ? 4 : 20);
+        rates.control = backtest::Control::others;
+        const double at = noon + 48 * ledger::hour_s + 60 * minute;
+        samples.push_back({at, at + 60, rates});
+    }
+    const double alone = summary_of({samples.end() - 30, samples.end()}).advice.value().attainment;
+    REQUIRE(alone < 0.9);
+    CHECK(summary_of(samples).advice.value().attainment ==
+          doctest::Approx((48 * 0.995 + 0.5 * alone) / 48.5).epsilon(0.002));
+}
+
 TEST_CASE("usage: a total has every deployment in every figure") {
     Summary total = summary_of(two_days());
     const Summary advised =
