@@ -147,7 +147,9 @@ std::string LedgerFile::add(std::span<const ledger::Sample> samples,
 estimate::Excerpt LedgerFile::read(const estimate::Period& period) const {
     estimate::Excerpt excerpt;
     if (!hours_.has_file())
-        excerpt.warnings.emplace_back("there is no journal, so the ledger begins anew with each start");
+        excerpt.warnings.emplace_back(
+            "there is no journal, so the ledger begins anew with each start; set journal.dir to a writable "
+            "folder");
     excerpt.hours = hours_.read(period.first_hour, period.last_hour(), "no data for", excerpt.warnings);
     excerpt.history =
         read_load({static_cast<double>(period.first_hour) * ledger::hour_s, period.end}, excerpt.warnings);
@@ -172,7 +174,8 @@ ledger::DecisionHistory LedgerFile::read_decisions(const ledger::TimeRange& rang
                                                    std::vector<std::string>& warnings) const {
     if (!decisions_.has_file())
         warnings.emplace_back(
-            "there is no journal, so the history covers about a day, and a restart loses it");
+            "there is no journal, so the history covers about a day, and a restart loses it; set journal.dir "
+            "to a writable folder");
     return decisions_.read(backtest::block_of(range.from), last_block_of(range),
                            "decisions may be missing in at least", warnings);
 }
