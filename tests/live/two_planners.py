@@ -29,6 +29,7 @@ from stores import add_options, live_main, open_store, servers_of
 TIMEOUT_S = 2.0
 ENGINES = 10
 SETTINGS = ("load_adjustment_interval=1", "policy.reaction_min_interval_s=0.02", "policy.guard_deadline_s=0.05",
+            "policy.decision_step_max=1",  # No order arrives, so the policy soon stops ordering. Small steps take longer to get there.
             f"decisions.timeout_s={TIMEOUT_S}", "policy.engine_silent_s=4")
 # Longer than engine_silent_s: to a planner that has slept so long, every engine looks silent.
 STALL_S = 5.0  # a process that stood still for longer says so, and counts its engines anew
