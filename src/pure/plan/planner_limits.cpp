@@ -19,6 +19,12 @@ void explain(Role role, const RolePlan& plan, Reason reason, TickResult& result)
     if (why->stages) why->stages->limit = {plan.target, reason};
 }
 
+// The next step waits for the replicas of the last one.
+bool awaits_last_step(Role role, const RolePlan& plan, const TickResult& result) {
+    const std::optional<RoleWhy>& why = result.why.role[role];
+    return why && why->held == Reason::step_capped && result.asked[role] > plan.current;
+}
+
 }  // namespace
 
 void Planner::take(const ReplicaLimits& e) {
@@ -107,11 +113,7 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
         std::optional<Reason> hold = stays ? plan.limited_by : std::nullopt;
         if (refused && !hold && config().policy.scaling_guard == ScalingGuard::always)
             hold = Reason::budget_capped;
-        // The next step waits for the replicas of the last one.
-        const std::optional<RoleWhy>& found = result.why.role[role];
-        if (pipeline_ && !hold && found && found->held == Reason::step_capped &&
-            result.asked[role] > plan.current)
-            hold = Reason::step_capped;
+        if (pipeline_ && !hold && awaits_last_step(role, plan, result)) hold = Reason::step_capped;
         guard_.limited(role, hold, now_);
         if (hold == Reason::maximum_applied && plan.counted) guard_.fleet(role).write_off_unavailable(now_);
         if (const auto most = maximum(role);
@@ -142,6 +144,25 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
     // With pools, the policy has named the count of each.
     if (config().pools.empty())
         result.scale_to = first.target == first.current ? std::nullopt : std::optional{target};
+}
+
+// Without an inventory, an order that someone has undone looks like one that is late. The other limits write
+// it off, and the next tick orders again. This limit would then start from the ready replicas, and take back
+// those that are only late, so the order is repeated at once.
+void Planner::repeat_overdue_steps(const PerRole<RolePlan>& plans, TickResult& result) {
+    if (!pipeline_ || result.scale_to) return;
+    for (const Role role : all_roles) {
+        const RolePlan& plan = plans[role];
+        if (!plan.counted || fleet(role).inventory().expected || !awaits_last_step(role, plan, result))
+            continue;
+        if (fleet(role).overdue(now_) == Replicas{0}) continue;
+        guard_.fleet(role).write_off_unavailable(now_);
+        if (guard_.expected(role) == plan.current) continue;
+        result.scale_to = result.scale_to.value_or(ScalingTarget{});
+        (*result.scale_to)[role] = plan.current;
+        result.reason = Reason::step_capped;
+        result.why.role[role]->held.reset();
+    }
 }
 
 }  // namespace dynaplan::plan
