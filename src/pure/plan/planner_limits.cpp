@@ -146,16 +146,16 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
         result.scale_to = first.target == first.current ? std::nullopt : std::optional{target};
 }
 
-// Without an inventory, an order that someone has undone looks like one that is late. The other limits write
-// it off, and the next tick orders again. This limit would then start from the ready replicas, and take back
-// those that are only late, so the order is repeated at once.
+// Without an inventory, replicas that someone has removed look late or lost. The other limits write them off,
+// and the next tick orders again. This limit would then start from the ready replicas, and take back those
+// that are only late, so the order is repeated at once.
 void Planner::repeat_overdue_steps(const PerRole<RolePlan>& plans, TickResult& result) {
     if (!pipeline_ || result.scale_to) return;
     for (const Role role : all_roles) {
         const RolePlan& plan = plans[role];
         if (!plan.counted || fleet(role).inventory().expected || !awaits_last_step(role, plan, result))
             continue;
-        if (fleet(role).overdue(now_) == Replicas{0}) continue;
+        if (fleet(role).overdue(now_) + fleet(role).lost() == Replicas{0}) continue;
         guard_.fleet(role).write_off_unavailable(now_);
         if (guard_.expected(role) == plan.current) continue;
         result.scale_to = result.scale_to.value_or(ScalingTarget{});

@@ -30,8 +30,8 @@ TEST_CASE("the planner makes progress under any mix of faults, and converges aft
     std::set<std::uint64_t> chosen;
     // These have found faults that are rare.
     if (first == 0)
-        chosen = {218,  261,  329,  573,  629,  756,  1016, 1153, 3911,
-                  6011, 6083, 6425, 6675, 7722, 7739, 9174, 9651};
+        chosen = {218,  261,  329,  573,  629,  756,  1016, 1153, 3367,
+                  3911, 6011, 6083, 6425, 6675, 7722, 7739, 9174, 9651};
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) chosen.insert(seed);
     for (const std::uint64_t seed : chosen) {
         const liveness::Player play_faulty = liveness::start(seed, true, timeline_s);
