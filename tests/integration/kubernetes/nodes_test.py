@@ -7,8 +7,8 @@ import time
 from graph_case import GraphCase
 from harness.case import UP_AND_DOWN
 from harness.dynamo_operator import POOL_LABEL, label
-from harness.gpu_nodes import (FEWEST_NODES, HOSTNAME, MODELS, NODE_GPUS, SETTLING_TICKS, VALLEY, PeakCase, create_node, is_unschedulable,
-                               node_of)
+from harness.gpu_nodes import (FEWEST_NODES, HOSTNAME, MODELS, NODE_GPUS, PEAK_RPS, SETTLING_TICKS, VALLEY, VALLEY_RPS, PeakCase,
+                               create_node, is_unschedulable, node_of)
 from harness.graphs import pool
 from harness.models import requested_gpus
 from harness.support import until
@@ -78,7 +78,7 @@ class WholeNodes(PeakCase):
 
     def test_spare_replicas_and_the_paid_hours(self):
         self.add_model("code", 1)
-        self.annotate("code", max_replicas=1)  # On a busy machine, the first seconds can look like more load.
+        self.annotate("code", max_replicas=1)
         self.add_model("chat", 2 * NODE_GPUS - 2)
         self.install()
         self.pay_for_nodes()
@@ -86,6 +86,7 @@ class WholeNodes(PeakCase):
         measured_at = time.time()
 
         self.autoscaler.grows = False
+        self.show_the_capacity()
         self.check_that_spare_replicas_stay()
         self.check_that_they_yield_to_a_model()
         self.check_that_they_yield_to_a_pending_pod()
@@ -97,6 +98,14 @@ class WholeNodes(PeakCase):
         self.assertEqual(self.denials(), [])
         self.check_the_usage(measured_at)
         self.assert_the_journals_replay()
+
+    def show_the_capacity(self) -> None:
+        """Until engines have run several requests at once, their capacity is a guess, which can ask for replicas at this utilization."""
+        for name, replicas in self.desired().items():
+            self.set_rate(name, PEAK_RPS * replicas)
+        self.wait_ticks(SETTLING_TICKS)
+        for name in self.desired():
+            self.set_rate(name, VALLEY_RPS * MODELS[name].valley)
 
     def check_that_spare_replicas_stay(self) -> None:
         """Two nodes are full, and 9 replicas of chat need both."""
