@@ -62,7 +62,8 @@ void FleetEvents::look() {
 void FleetEvents::observe(const InventoryRead& read) {
     if (!read.expected) return;
     Count& count = counts_.try_emplace({read.role, read.pool}, Count{*read.expected}).first->second;
-    if (count.replicas != *read.expected) count = {*read.expected, *read.expected > count.replicas};
+    if (*read.expected > count.replicas) count.raised_to = read.expected;
+    count.replicas = *read.expected;
 }
 
 FleetEvent FleetEvents::scaled(Role role, const std::string& pool, Replicas from, Replicas to) {
@@ -77,7 +78,7 @@ FleetEvent FleetEvents::scaled(Role role, const std::string& pool, Replicas from
     const Count before = std::exchange(counts_[{role, pool}], {to});
     const auto limits = {Reason::budget_capped, Reason::maximum_applied, Reason::gpu_budget_reconcile,
                          Reason::power_budget_clamped};
-    if (before.raised_by_hand && to < from &&
+    if (before.raised_to == from && to < from &&
         std::ranges::count(limits, reason_.value_or(Reason::scale)) > 0) {
         event.warning = true;
         event.message += " A manual change was cut to what the budget and the maximum allow.";

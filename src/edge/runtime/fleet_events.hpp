@@ -55,7 +55,8 @@ private:
     const Service& service_;
     struct Count {
         Replicas replicas{};
-        bool raised_by_hand = false;
+        // By hand. It outlasts a fall, because a read can show the planner's write before its answer comes.
+        std::optional<Replicas> raised_to{};
     };
     std::map<std::pair<Role, std::string>, Count> counts_;  // by role and pool
 

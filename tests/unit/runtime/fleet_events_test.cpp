@@ -43,5 +43,23 @@ TEST_CASE("fleet events: a change has the cause from the time of its decision") 
     CHECK(message() == decided);
 }
 
+TEST_CASE("fleet events: a manual change that is cut is named, also if the write is seen before its answer") {
+    PlannerConfig config = decode_config();
+    config.max_gpu_budget = 1;
+    Rig rig{config};
+    FleetEvents events{rig.service};
+    rig.service.on_change = [&] { events.look(); };
+    rig.service.start(true);
+    rig.run(22.0, {"1", "2"}, 280'000);
+    const auto warns = [&](std::initializer_list<int> seen, int from, int to) {
+        for (const int count : seen) events.observe({Role::decode, Replicas{count}, Replicas{count}});
+        return events.scaled(Role::decode, "", Replicas{from}, Replicas{to}).warning;
+    };
+    CHECK(warns({1, 2}, 2, 1));
+    CHECK(warns({2, 1}, 2, 1));
+    CHECK_FALSE(warns({2}, 1, 2));  // the planner's own
+    CHECK_FALSE(warns({2}, 2, 1));
+}
+
 }  // namespace
 }  // namespace dynaplan::runtime::fleet_events_test
