@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <numeric>
 #include <random>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,8 +19,9 @@ namespace {
 
 // Calls `check` with a function that draws from a range.
 template <class Check>
-void for_each_seed(const Check& check) {
-    for (unsigned seed = 0; seed < setting("POOL_CHANGE_SEEDS", 6); ++seed) {
+void for_each_seed(const Check& check, std::set<unsigned> seeds = {}) {
+    for (unsigned seed = 0; seed < setting("POOL_CHANGE_SEEDS", 6); ++seed) seeds.insert(seed);
+    for (const unsigned seed : seeds) {
         CAPTURE(seed);
         std::mt19937 engine{seed};
         check([&](double low, double high) {
@@ -63,7 +65,7 @@ TEST_CASE("pool changes: a lower price never gives a dearer mix, even after loss
 
 TEST_CASE("pool changes: hours after a change of speed, the mix costs little more than the best pool alone") {
     std::vector<double> ratios;
-    for_each_seed([&](const auto& draw) {
+    const auto check = [&](const auto& draw) {
         const double load = draw(6.0, 16.0);
         std::vector pools{priced("a", draw(1.0, 7.0), 0, draw(1.0, 2.5)), priced("b", draw(3.0, 7.0), 20)};
         const std::vector slownesss{draw(1.0, 2.0), draw(1.0, 2.0)};
@@ -80,7 +82,8 @@ TEST_CASE("pool changes: hours after a change of speed, the mix costs little mor
         ratios.push_back(mixed /
                          std::min(cost({pools[0]}, {slownesss[0]}), cost({pools[1]}, {slownesss[1]})));
         CHECK(ratios.back() <= 1.5);  // the limit that the pools guide states
-    });
+    };
+    for_each_seed(check, {152, 695});  // These move to a pool that became faster while it was empty.
     const double mean = std::reduce(ratios.begin(), ratios.end()) / static_cast<double>(ratios.size());
     MESSAGE("mean ", mean, ", above 1.05: ", std::ranges::count_if(ratios, [](double r) { return r > 1.05; }),
             " of ", ratios.size(), ", highest ", std::ranges::max(ratios));

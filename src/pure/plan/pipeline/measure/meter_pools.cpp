@@ -35,10 +35,14 @@ void Meter::close_pools(double elapsed, bool expire) {
     const auto is_anchor = [](const PoolSpeed& pool) { return pool.working > 0.0 && pool.current(); };
     const bool adrift = std::ranges::any_of(pools_.all(), &PoolSpeed::current) &&
                         std::ranges::none_of(pools_.all(), is_anchor);
+    constexpr double left_s = 600.0;  // lost replicas are usually back by then
+    const auto best_known = std::ranges::max_element(pools_.all(), {}, &PoolSpeed::intervals);
+    const bool present = best_known != pools_.all().end() && best_known->idle_s <= left_s;
     pools_.close(elapsed, model_);
-    // A speed that was measured beside no other pool contains the error of the model. So this pool's samples
-    // would not fit the earlier ones.
-    if (adrift && std::ranges::any_of(pools_.all(), is_anchor)) model_.drop_samples();
+    // A pool's speed contains the error of the model between its batches and those of the earlier samples.
+    // Once the pool of those samples has gone, nothing corrects it, and they would keep the error for good.
+    const bool gone = adrift || (present && best_known->idle_s > left_s);
+    if (gone && std::ranges::any_of(pools_.all(), is_anchor)) model_.drop_samples();
 }
 
 // A pool has the lowest limits of its engines. All engines are then priced as those of the reference pool.
