@@ -215,7 +215,8 @@ class Stored(UsageCase):
 class Saving(UsageCase):
     def write_takeover(self, name: str) -> None:
         """What release 0.5.0 stored of two days of advice to 12 replicas, and of two days of scaling."""
-        until(lambda: time.time() % 3600 < 3555, "the hour lasts until the planner has started, or its last day would lack one")
+        # If the next hour began before the planner starts, the last day would have only 23 hours of data.
+        until(lambda: time.time() % 3600 < 3555, "the hour has 45 s left")
         hours, blocks = {}, {}
         for hour in range(this_hour() - 96, this_hour()):
             advised, load = hour < this_hour() - 48, 1.5 if hour // 12 % 2 else 7.5

@@ -55,7 +55,8 @@ private:
     const Service& service_;
     struct Count {
         Replicas replicas{};
-        // By hand. It outlasts a fall, because a read can show the planner's write before its answer comes.
+        // The count that someone has raised it to since the planner's last write. A lower read does not clear
+        // this, because it may show the planner's next write before `scaled` is called.
         std::optional<Replicas> raised_to{};
     };
     std::map<std::pair<Role, std::string>, Count> counts_;  // by role and pool

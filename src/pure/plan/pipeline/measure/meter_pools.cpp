@@ -39,8 +39,9 @@ void Meter::close_pools(double elapsed, bool expire) {
     const auto best_known = std::ranges::max_element(pools_.all(), {}, &PoolSpeed::intervals);
     const bool present = best_known != pools_.all().end() && best_known->idle_s <= left_s;
     pools_.close(elapsed, model_);
-    // A pool's speed contains the error of the model between its batches and those of the earlier samples.
-    // Once the pool of those samples has gone, nothing corrects it, and they would keep the error for good.
+    // A pool's speed is measured through the model, so it contains the model's error. Only running beside the
+    // pool that gave the earlier samples corrects that. If the pools have never run together, or that pool
+    // has left, its samples would not fit the new ones.
     const bool gone = adrift || (present && best_known->idle_s > left_s);
     if (gone && std::ranges::any_of(pools_.all(), is_anchor)) model_.drop_samples();
 }
