@@ -33,16 +33,16 @@ def as_flags(options: dict[str, object]) -> list[str]:
     return [word for name, value in options.items() for word in (f"--{name}", str(value))]
 
 
-def write_model(folder: Path, **config: object) -> None:
+def write_model(folder: Path, word_count: int = WORDS, **config: object) -> None:
     # A tokenizer finds special tokens inside other words, so no word contains one.
     specials = {"unk_token": "<unk>", "bos_token": "<s>", "eos_token": "</s>"}
-    words = [*specials.values(), *(f"t{number}" for number in range(len(specials), WORDS))]
+    words = [*specials.values(), *(f"t{number}" for number in range(len(specials), word_count))]
     files = {
         "config.json": {"architectures": ["LlamaForCausalLM"], "model_type": "llama", "vocab_size": VOCABULARY,
                         "max_position_embeddings": 8192, "dtype": "bfloat16", **config},
         "tokenizer_config.json": {"tokenizer_class": "PreTrainedTokenizerFast", **specials},
         "tokenizer.json": {"version": "1.0", "added_tokens": [], "pre_tokenizer": {"type": "Whitespace"},
-                           "model": {"type": "WordLevel", "unk_token": "<unk>", "vocab": dict(zip(words, range(WORDS)))}},
+                           "model": {"type": "WordLevel", "unk_token": "<unk>", "vocab": dict(zip(words, range(word_count)))}},
     }
     folder.mkdir()
     for name, content in files.items():

@@ -2,7 +2,6 @@
 
 import json
 import os
-import signal
 import tempfile
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
@@ -11,6 +10,7 @@ from pathlib import Path
 from .engine import BaseEngine
 from .installation import Installation
 from .load import ENTRY_PORT, MODEL
+from .nursery_client import Nursery
 from .probe import call, get, require
 from .processes import Processes
 
@@ -34,26 +34,23 @@ class BaseFleet(ABC):
         self.routed: set[int] = set()
         self._default_engine = engine
         self._engines: dict[int, BaseEngine] = {}
-        self._groups: dict[int, int] = {}
         self._sockets = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)  # The folder's path may be too long for them.
         self.sockets = Path(self._sockets.name)
         path = os.pathsep.join([str(TOOLS), str(TOOLS / f"{self.product}_rig/plugin")])
-        self._nursery = processes.start("nursery", [installation.python, "-m", f"{self.product}_rig.nursery", MODEL],
-                                        {"PYTHONPATH": path, "TMPDIR": self._sockets.name, **variables}, piped=True)
+        self._nursery = Nursery(processes, [installation.python, "-m", f"{self.product}_rig.nursery", MODEL],
+                                {"PYTHONPATH": path, "TMPDIR": self._sockets.name, **variables})
         processes.start("router", [installation.python, "-m", f"{self.product}_router.launch_router", "--host", "127.0.0.1",
                                    "--port", ENTRY_PORT, "--prometheus-host", "127.0.0.1", "--prometheus-port", ROUTER_METRICS_PORT,
                                    *routing])
         require(f"{self.product}-router", lambda: get(ENTRY_PORT, "/liveness"))
-        self._read_answer()
+        self._nursery.await_import()
 
     def launch(self, port: int, engine: BaseEngine | None = None) -> None:
         engine = self._engines[port] = engine or self._default_engine
-        order = [engine.arguments(port, self.sockets), f"{self.product}-{port}.log", engine.variables()]
-        print(json.dumps(order), file=self._nursery.stdin, flush=True)
-        self._groups[port] = int(self._read_answer())
+        self._nursery.launch(port, engine.arguments(port, self.sockets), f"{self.product}-{port}.log", engine.variables())
 
     def is_healthy(self, port: int) -> bool:
-        if Path(f"/proc/{self._groups[port]}/stat").read_text().rpartition(")")[2].split()[0] == "Z":
+        if self._nursery.has_exited(port):
             raise ChildProcessError(f"a replica exited; see {self.product}-{port}.log")
         return call("GET", port, "/health")[0] == 200
 
@@ -67,21 +64,15 @@ class BaseFleet(ABC):
         self.routed.remove(port)
 
     def kill(self, port: int) -> None:
-        os.killpg(self._groups.pop(port), signal.SIGKILL)
+        self._nursery.kill(port)
 
     def close(self) -> None:
-        self._nursery.communicate()  # closes its stdin
+        self._nursery.close()
         self._sockets.cleanup()
 
     @abstractmethod
     def _name_at_router(self, port: int) -> str:
         """The last part of the worker's path in the router's API."""
-
-    def _read_answer(self) -> str:
-        assert self._nursery.stdout
-        if not (answer := self._nursery.stdout.readline()):
-            raise ChildProcessError("the process that starts replicas exited; see nursery.log")
-        return str(answer)
 
     def _ask_router(self, method: str, path: str, body: str | None = None) -> None:
         status, text = call(method, ENTRY_PORT, path, body)

@@ -24,6 +24,7 @@ ITL_MS = 200
 REQUEST_LIMIT_S = 120
 MAX_IN_FLIGHT = 300
 POLL_S = 0.25
+REFILL_S = 0.02
 OTHER_SAMPLE = re.compile(rb'"index":[1-9]')
 
 
@@ -52,6 +53,8 @@ class Request:
     itl_ms: float = math.inf  # the mean, so far
     ended: float = math.inf
     tokens: int = 0  # streamed so far
+    isl: int = 0
+    port: int = ENTRY_PORT
 
 
 @dataclass(frozen=True)
@@ -77,12 +80,15 @@ class Summary:
 
 
 class Load:
-    def __init__(self, seed: int, ttft_target_ms: float = TTFT_MS, itl_target_ms: float = ITL_MS, *, as_text: bool = False) -> None:
-        """`as_text` sends words of the rigs' own tokenizer, for a router that refuses token IDs."""
+    def __init__(self, seed: int, ttft_target_ms: float = TTFT_MS, itl_target_ms: float = ITL_MS, *, as_text: bool = False,
+                 route: Callable[[], int] = lambda: ENTRY_PORT, max_in_flight: int = MAX_IN_FLIGHT) -> None:
+        """`as_text` sends words of the rigs' own tokenizer, for a router that refuses token IDs. `route` gives each request's port."""
         self.requests: list[Request] = []
         self.ttft_target_ms = ttft_target_ms
         self.itl_target_ms = itl_target_ms
         self._as_text = as_text
+        self._route = route
+        self._max_in_flight = max_in_flight
         self._seed = seed
         self._random = self._prompts = random.Random(seed)
 
@@ -108,22 +114,32 @@ class Load:
                     return True
             if due >= end:
                 return False
-            prompt, osl = self._draw(shape)
-            request = Request(time.monotonic(), osl)
-            if sum(other.status is None for other in self.requests) < MAX_IN_FLIGHT:
-                threading.Thread(target=send, args=(request, prompt, shape), daemon=True).start()
-            else:
-                request.status, request.ended = 0, request.sent
-            self.requests.append(request)
+            self._send(shape)
+
+    def run_clients(self, condition: Callable[[], object], clients: int, shape: Shape = Shape()) -> None:
+        """Keeps that many requests in flight until the condition holds."""
+        while not condition():
+            for _ in range(clients - len(self.in_flight())):
+                self._send(shape)
+            time.sleep(REFILL_S)
+
+    def in_flight(self) -> list[Request]:
+        return [request for request in self.requests if request.status is None]
 
     def finish(self) -> None:
         """Waits for the requests in flight."""
-        wait_for(lambda: all(request.status is not None for request in self.requests), REQUEST_LIMIT_S)
+        wait_for(lambda: not self.in_flight(), REQUEST_LIMIT_S)
 
-    def _draw(self, shape: Shape) -> tuple[list[int] | str, int]:
+    def _send(self, shape: Shape) -> None:
         own, osl = shape.draw(self._random)
         tokens = [100] * shape.shared_prefix + self._prompts.choices(range(200, WORDS if self._as_text else VOCABULARY), k=own)
-        return " ".join(f"t{token}" for token in tokens) if self._as_text else tokens, osl
+        prompt = " ".join(f"t{token}" for token in tokens) if self._as_text else tokens
+        request = Request(time.monotonic(), osl, isl=len(tokens), port=self._route())
+        if len(self.in_flight()) < self._max_in_flight:
+            threading.Thread(target=send, args=(request, prompt, shape), daemon=True).start()
+        else:
+            request.status, request.ended = 0, request.sent
+        self.requests.append(request)
 
     def sent(self, start: float, end: float = math.inf) -> Summary:
         return self.summary([request for request in self.requests if start <= request.sent < end])
@@ -146,7 +162,7 @@ def send(request: Request, prompt: list[int] | str, shape: Shape) -> None:
     body = {"model": MODEL, "prompt": prompt, "max_tokens": request.osl, "ignore_eos": True, "stream": shape.stream}
     if shape.samples > 1:
         body["n"] = shape.samples
-    connection = HTTPConnection("127.0.0.1", ENTRY_PORT, timeout=shape.patience_s)
+    connection = HTTPConnection("127.0.0.1", request.port, timeout=shape.patience_s)
     try:
         connection.request("POST", "/v1/completions", json.dumps(body), {"Content-Type": "application/json"})
         socket = connection.sock

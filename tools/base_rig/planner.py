@@ -12,23 +12,30 @@ API_PORT = 9086
 
 
 class Dynaplan:
-    def __init__(self, processes: Processes, program: Path, config: Mapping[str, object]) -> None:
+    def __init__(self, processes: Processes, program: Path, config: Mapping[str, object], name: str = "dynaplan",
+                 port: int = API_PORT) -> None:
+        """`name` is that of the log. Another `port` must also be in the configuration."""
+        self._port = port
         self._processes = processes
         self._program = program
-        self.process = processes.start("dynaplan", [program, "serve", "--config", json.dumps(config)])
+        self.process = processes.start(name, [program, "serve", "--config", json.dumps(config)])
         require("Dynaplan", lambda: self.process.poll() is not None or self.state())
         if self.process.poll() is not None:
-            raise ChildProcessError("Dynaplan exited: " + (processes.folder / "dynaplan.log").read_text().splitlines()[-1])
+            raise ChildProcessError("Dynaplan exited: " + (processes.folder / f"{name}.log").read_text().splitlines()[-1])
 
     def state(self) -> dict[str, Any]:
-        return dict(json.loads(get(API_PORT, "/v1/state") or "{}"))
+        return dict(json.loads(get(self._port, "/v1/state") or "{}"))
+
+    def why(self, role: str = "decode") -> dict[str, Any]:
+        """The figures of the last tick. Empty before the first."""
+        return dict(json.loads(get(self._port, "/v1/explain") or "{}").get("roles", {}).get(role, {}).get("why", {}))
 
     def replicas(self, role: str = "decode") -> dict[str, int | None]:
         record = self.state().get("replicas", {}).get(role) or {}
         return {key: record.get(key) for key in ("desired", "ready", "starting", "lost")}
 
     def metrics(self) -> str:
-        return get(API_PORT, "/metrics")
+        return get(self._port, "/metrics")
 
     def gauge(self, name: str) -> float:
         return next(iter(series(self.metrics(), name).values()), float("nan"))
@@ -39,7 +46,7 @@ class Dynaplan:
         return next((value for labels, value in samples.items() if f'kind="{kind}"' in labels), float("nan"))
 
     def explain(self) -> str:
-        return self._processes.run([self._program, "control", "--explain", "--stages"]).stdout
+        return self._processes.run([self._program, "control", "--url", f"http://127.0.0.1:{self._port}", "--explain", "--stages"]).stdout
 
     def stop(self) -> int:
         return stop(self.process)

@@ -7,11 +7,11 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, Protocol
 
 from .deployment import Decision
 from .engine import BaseEngine
-from .fleet import FIRST_PORT, BaseFleet, url
+from .fleet import FIRST_PORT, url
 from .planner import API_PORT
 from .probe import call, get
 
@@ -39,13 +39,51 @@ class Pool:
             draft.replace(self.file)
 
 
+class Fleet(Protocol):
+    """What a scheduler needs of BaseFleet."""
+
+    routed: set[int]
+
+    def launch(self, port: int, engine: BaseEngine | None = None) -> None:
+        ...
+
+    def is_healthy(self, port: int) -> bool:
+        ...
+
+    def admit(self, port: int) -> None:
+        ...
+
+    def cordon(self, port: int) -> None:
+        ...
+
+    def kill(self, port: int) -> None:
+        ...
+
+
+class Autoscaler:
+    """Dynaplan's API. A subclass can decide in its place."""
+
+    def open_decision(self) -> dict[str, Any]:
+        """Empty if there is none."""
+        return dict(json.loads(get(API_PORT, "/v1/decisions/open") or "{}"))
+
+    def complete(self, decision_id: int) -> None:
+        call("POST", API_PORT, f"/v1/decisions/{decision_id}/complete")
+
+    def is_drained(self, port: int) -> bool:
+        draining = json.loads(get(API_PORT, "/v1/state") or "{}").get("draining", [])
+        return any(entry["drained"] and port_of(entry["worker_id"]) == port for entry in draining)
+
+
 class Scheduler:
-    def __init__(self, fleet: BaseFleet, startup_s: float, note: Callable[[str], None], pools: Sequence[Pool] = ()) -> None:
+    def __init__(self, fleet: Fleet, startup_s: float, note: Callable[[str], None], pools: Sequence[Pool] = (),
+                 autoscaler: Autoscaler = Autoscaler()) -> None:
         """A new replica takes at least startup_s, like a pod that loads its model."""
         self.decisions: list[Decision] = []
         self.startups: list[float] = []  # seconds
         self._pools = pools or [Pool(wanted=len(fleet.routed), ports=set(fleet.routed))]
         self._fleet = fleet
+        self._autoscaler = autoscaler
         self._startup_s = startup_s
         self._note = note
         self._ports = itertools.count(FIRST_PORT + self.wanted)
@@ -73,12 +111,12 @@ class Scheduler:
     def _follow(self) -> None:
         try:
             while not self._stopped.wait(POLL_S):
-                record = json.loads(get(API_PORT, "/v1/decisions/open") or "{}")
+                record = self._autoscaler.open_decision()
                 named = self._take(record) if record else []
                 for pool in self._pools:
                     self._resize(pool, named)
                 if record:
-                    call("POST", API_PORT, f"/v1/decisions/{record['decision_id']}/complete")
+                    self._autoscaler.complete(record["decision_id"])
                 self._admit_started()
                 self._remove_drained()
         except OSError as error:
@@ -135,15 +173,10 @@ class Scheduler:
     def _remove_drained(self) -> None:
         for port, since in list(self._draining.items()):
             seconds = time.monotonic() - since
-            if seconds >= DRAIN_LIMIT_S or seconds >= TRANSIT_S and is_drained(port):
+            if seconds >= DRAIN_LIMIT_S or seconds >= TRANSIT_S and self._autoscaler.is_drained(port):
                 self._kill(port)
                 self._note(f"replica {port} stops after a drain of {seconds:.0f} s")
 
 
 def port_of(worker_id: str) -> int:
     return int(worker_id.rpartition(":")[2])
-
-
-def is_drained(port: int) -> bool:
-    draining = json.loads(get(API_PORT, "/v1/state") or "{}").get("draining", [])
-    return any(entry["drained"] and port_of(entry["worker_id"]) == port for entry in draining)
