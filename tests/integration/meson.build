@@ -2,6 +2,7 @@
 # or fail under CI=true.
 subdir('dynamo')
 subdir('etcd')
+subdir('gpu')
 subdir('kubernetes')
 subdir('llama')
 subdir('routers')
