@@ -55,6 +55,7 @@ class Request:
     tokens: int = 0  # streamed so far
     isl: int = 0
     port: int = ENTRY_PORT
+    heard: float = -math.inf  # when the last token came
 
 
 @dataclass(frozen=True)
@@ -193,7 +194,7 @@ def read_stream(request: Request, lines: Iterable[bytes]) -> int:
         tokens += 1
         if b'"finish_reason":"length"' in line:
             status, tokens = 200, request.osl
-        request.tokens = tokens
+        request.tokens, request.heard = tokens, request.sent + elapsed_ms / 1000
         request.ttft_ms = min(request.ttft_ms, elapsed_ms)
         request.itl_ms = (elapsed_ms - request.ttft_ms) / max(1, tokens - 1)
     return status

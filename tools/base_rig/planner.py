@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from .probe import get, require, series
-from .processes import Processes, stop
+from .processes import Processes, how_it_ended, stop
 
 API_PORT = 9086
 
@@ -18,10 +18,11 @@ class Dynaplan:
         self._port = port
         self._processes = processes
         self._program = program
-        self.process = processes.start(name, [program, "serve", "--config", json.dumps(config)])
+        self.process = processes.start(name, [program, "serve", "--config", json.dumps(config)], ends_with_thread=True)
         require("Dynaplan", lambda: self.process.poll() is not None or self.state())
         if self.process.poll() is not None:
-            raise ChildProcessError("Dynaplan exited: " + (processes.folder / f"{name}.log").read_text().splitlines()[-1])
+            last_line = (processes.folder / f"{name}.log").read_text().splitlines()[-1:]
+            raise ChildProcessError(": ".join([f"Dynaplan {how_it_ended(self.process)}", *last_line]))
 
     def state(self) -> dict[str, Any]:
         return dict(json.loads(get(self._port, "/v1/state") or "{}"))

@@ -1,6 +1,9 @@
 """Child processes with a clean environment and a log each."""
 
+import ctypes
+import functools
 import os
+import signal
 import subprocess
 import threading
 from collections.abc import Mapping, Sequence
@@ -9,6 +12,7 @@ from pathlib import Path
 from .installation import SEARCH_PATH
 
 Process = subprocess.Popen[str]
+PR_SET_PDEATHSIG = 1
 
 
 class Processes:
@@ -21,13 +25,16 @@ class Processes:
         self._closed = False
 
     def start(self, name: str, command: Sequence[object], environment: Mapping[str, str] | None = None, *,
-              piped: bool = False) -> Process:
+              piped: bool = False, ends_with_thread: bool = False) -> Process:
+        """With `ends_with_thread`, the process does not outlive the calling thread, even if that is killed."""
+        bind = functools.partial(ctypes.CDLL(None).prctl, PR_SET_PDEATHSIG, signal.SIGKILL) if ends_with_thread else None
         with self._lock, open(self.folder / f"{name}.log", "a") as log:
             if self._closed:
                 raise SystemExit  # Ends a background thread quietly.
             process = subprocess.Popen(
                 [str(word) for word in command], cwd=self.folder, env={**self.environment, **(environment or {})}, text=True,
-                stdin=subprocess.PIPE if piped else subprocess.DEVNULL, stdout=subprocess.PIPE if piped else log, stderr=log)
+                stdin=subprocess.PIPE if piped else subprocess.DEVNULL, stdout=subprocess.PIPE if piped else log, stderr=log,
+                preexec_fn=bind)
             self._started.append(process)
             return process
 
@@ -43,6 +50,11 @@ class Processes:
             process.kill()
         for process in self._started:
             process.wait()
+
+
+def how_it_ended(process: Process) -> str:
+    status = process.returncode
+    return f"was killed by {signal.Signals(-status).name}" if status < 0 else f"exited with status {status}"
 
 
 def stop(process: Process, grace_s: float = 60) -> int:

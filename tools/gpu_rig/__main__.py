@@ -2,15 +2,18 @@
 
 import argparse
 import contextlib
+import fcntl
 import importlib.util
 import os
+import signal
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
 from base_rig.installation import Unavailable, install
-from base_rig.isolation import enter_network_namespace, exit_on_sigterm
+from base_rig.isolation import enter_network_namespace
 from base_rig.probe import wait_for
 
 from . import bundle, capacity, loop, report
@@ -23,6 +26,7 @@ from .replicas import Vllm
 ROOT = Path(__file__).resolve().parents[2]
 PHASES = ("llama-8b", "loop", "qwen-30b-a3b", "qwen-32b")
 LIMIT_S = 1200
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 RELEASE_S = 20  # for the driver to free the memory of the previous phase
 
 
@@ -34,7 +38,8 @@ def parse() -> argparse.Namespace:
                         help="a phase replaces DIR/PHASE and its archive DIR/PHASE.tar.xz (default: build/demo-gpu)")
     parser.add_argument("--limit", type=int, default=LIMIT_S, metavar="SECONDS",
                         help=f"the time for each phase (default: {LIMIT_S})")
-    parser.add_argument("--level", choices=LEVELS, help="how vLLM runs the model (default: the first that starts; loop skips compiled)")
+    parser.add_argument("--level", choices=LEVELS, help="with torch.compile and CUDA graphs, with only the graphs, or with neither "
+                        "(default: the first that starts; loop skips compiled)")
     parser.add_argument("--seed", type=int, default=1, metavar="N", help="for arrivals and prompts (default: 1)")
     parser.add_argument("--rehearse", action="store_true", help="run tiny models on the CPU, which tests the trial and measures nothing")
     parser.add_argument("--host-network", action="store_true",
@@ -99,6 +104,21 @@ def prepare(options: argparse.Namespace, scratch: Path) -> tuple[Path, Vllm]:
     return (options.program or build()).absolute(), vllm
 
 
+@contextlib.contextmanager
+def exclusive(folder: Path) -> Iterator[None]:
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        lock = open(folder / ".lock", "w")
+    except OSError as error:
+        raise Unavailable(f"cannot write to the directory {folder} ({error.strerror}). Choose another with --out") from error
+    with lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError as error:
+            raise Unavailable(f"another trial is writing to {folder}. Wait for it to end") from error
+        yield
+
+
 def run_phase(trial: Trial, name: str, first: Gpu) -> bool:
     """Returns whether it ran to its end."""
     print(f"\n== {name} ==")
@@ -107,25 +127,27 @@ def run_phase(trial: Trial, name: str, first: Gpu) -> bool:
         wait_for(lambda: read_gpu().free_bytes >= 0.99 * first.free_bytes, RELEASE_S)
         gpu = read_gpu()
     phase = Phase(trial, name, gpu)
-    with contextlib.suppress(Unavailable, Overrun, ChildProcessError, TimeoutError), phase.running():
-        (loop if name == "loop" else capacity).run(phase, engine_for(name, gpu))
-    text = "\n".join(report.lines(phase.results))
-    print(text)
-    if failure := phase.results.get("failure"):
-        print(f"tools/demo: the phase {name} failed: {failure}. Its logs, and what it measured, are in {phase.folder}.", file=sys.stderr)
+    try:
+        with contextlib.suppress(Unavailable, Overrun, ChildProcessError, TimeoutError), phase.running():
+            (loop if name == "loop" else capacity).run(phase, engine_for(name, gpu))
+    finally:
+        print("\n".join(report.lines(phase.results)))
+        if failure := phase.results.get("failure"):
+            print(f"tools/demo: the phase {name} failed: {failure}. Its logs and any results are in {phase.folder}.", file=sys.stderr)
     return not failure
 
 
 def run(options: argparse.Namespace) -> int:
     if options.pack:
         site = install("gpu").prefix / "site"
-        bundle.pack(options.program or build(), site, options.pack)
+        program = options.program or build()
+        print("Packing (this takes about a minute) ...")
+        bundle.pack(program, site, options.pack)
         print(f"{options.pack} has {options.pack.stat().st_size / 2 ** 20:.1f} MiB.")
         return 0
     gpu = IMITATED if options.rehearse else read_gpu()
     names = fitting(options.phases, gpu)
-    options.out.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory() as scratch:
+    with exclusive(options.out), tempfile.TemporaryDirectory() as scratch:
         program, vllm = prepare(options, Path(scratch))
         if not options.host_network:
             try:
@@ -140,15 +162,21 @@ def run(options: argparse.Namespace) -> int:
     return 0 if all(ended) else 1
 
 
+def stop_once(number: int, _: object) -> None:
+    """A further signal must not interrupt the saving of the results."""
+    for each in STOP_SIGNALS:
+        signal.signal(each, signal.SIG_IGN)
+    sys.exit(128 + number)
+
+
 def main() -> int:
     options = parse()
-    exit_on_sigterm()
+    for number in STOP_SIGNALS:
+        signal.signal(number, stop_once)
     try:
         return run(options)
     except (Unavailable, OSError) as error:
         sys.exit(f"tools/demo: {error}.")
-    except KeyboardInterrupt:
-        return 130
 
 
 if __name__ == "__main__":

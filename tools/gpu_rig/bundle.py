@@ -47,8 +47,8 @@ def install_lean_vllm(site: Path) -> None:
 def pack(program: Path, site: Path, bundle: Path) -> None:
     """The program comes with its libraries and their loader, so that it needs none of the host's."""
     bundle.parent.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory() as name:
-        stage = Path(name)
+    with tempfile.TemporaryDirectory(dir=bundle.parent) as name:
+        stage = Path(name).absolute()
         (stage / "lib").mkdir()
         run("strip", "-o", stage / "lib/dynaplan", program)
         for library in re.findall(r"(/\S+) \(0x", run("ldd", program)):
@@ -56,7 +56,8 @@ def pack(program: Path, site: Path, bundle: Path) -> None:
         (stage / "dynaplan").write_text(LAUNCHER)
         (stage / "dynaplan").chmod(0o755)
         run("tar", "--create", "--use-compress-program=xz --threads=0", "--sort=name", "--exclude=__pycache__", "--owner=0", "--group=0",
-            "--file", bundle.absolute(), "-C", stage, "dynaplan", "lib", "-C", site.parent, site.name)
+            "--file", stage / "bundle", "-C", stage, "dynaplan", "lib", "-C", site.parent, site.name)
+        (stage / "bundle").replace(bundle)
 
 
 def unpack(bundle: Path, folder: Path) -> tuple[Path, Path]:

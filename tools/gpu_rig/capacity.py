@@ -13,7 +13,7 @@ from base_rig.probe import get
 from .engine import CONTEXT_TOKENS, LEVELS, Engine, fpm_url
 from .models import Model
 from .phase import Phase, unix_time
-from .rates import Point, finish, rate_at_targets, serve_clients, warm_up
+from .rates import finish, point_of, rate_at_targets, serve_clients, warm_up
 
 TTFT_MS = 2000
 LIGHT_SHARES = (0.1, 0.35)  # of the full rate
@@ -64,8 +64,8 @@ def run(phase: Phase, engine: Engine) -> None:
         phase.begin(f"{share:.0%} of the full rate of {full.rate:.1f} requests/s")
         start = time.monotonic()
         load.run_until(phase.checked(), share * full.rate, seconds, shape)
-        settled = load.summary([r for r in load.sent(start + SETTLING * seconds).requests if r.status is not None])
-        points.append(Point(len(load.sent(start).requests) / seconds, settled.mean("ttft_ms"), settled.mean("itl_ms")))
+        points.append(point_of(len(load.sent(start).requests) / seconds, load.sent(start + SETTLING * seconds).requests, time.monotonic()))
+        phase.require_answers()
         steps.append({"share": share, "start": unix_time(start), "end": unix_time(start + seconds), **asdict(points[-1]),
                       "stated": {name: stated_capacity(planner) for name, planner in planners.items()}})
         if share in LIGHT_SHARES:
@@ -73,7 +73,8 @@ def run(phase: Phase, engine: Engine) -> None:
                 (phase.folder / f"explain-{name}-{100 * share:.0f}.txt").write_text(planner.explain())
         results["capacity"] = rate_at_targets([*points, full], TTFT_MS, itl_ms) if share == SWEEP_SHARES[-1] else None
     finish(phase, load)
-    results["windows"] = [window_at(step["end"], statements, load) for step in steps]
+    results["windows"] = {"The sweep" if step is steps[-1] else f"{step['share']:.0%}": window_at(step["end"], statements, load)
+                          for step in steps if step["share"] in LIGHT_SHARES or step is steps[-1]}
     phase.replay_journals()
 
 

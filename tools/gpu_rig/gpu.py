@@ -36,6 +36,8 @@ def read_gpu() -> Gpu:
         raise Unavailable(f"no GPU: nvidia-smi did not answer within 60 s. {REMEDY}") from error
     try:
         name, driver, index, free_mib = answer.strip().split(", ")
+        if not free_mib.isdigit():
+            raise Unavailable(f"nvidia-smi does not state the free memory of {name}. The trial needs a GPU with memory of its own")
         return Gpu(name, driver, index, int(free_mib) << 20)
     except ValueError as error:
         raise Unavailable(f"no usable GPU: for GPU {chosen}, nvidia-smi says '{' '.join(answer.split())}'. {REMEDY}") from error

@@ -98,6 +98,7 @@ def run(phase: Phase, engine: Engine) -> None:
             phase.checked()()
             senders[0].join(0.25)
         end = time.monotonic()
+        phase.require_answers()
         results["fleets"] = {name: outcome(fleet, start, end) for name, fleet in fleets.items()}
     for scheduler in schedulers:
         scheduler.stop()

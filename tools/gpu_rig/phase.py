@@ -18,7 +18,7 @@ from typing import Any
 
 from base_rig.load import Load
 from base_rig.planner import API_PORT, Dynaplan
-from base_rig.processes import Processes
+from base_rig.processes import Processes, how_it_ended
 
 from .engine import Engine
 from .gpu import Gpu
@@ -26,6 +26,7 @@ from .replicas import Replicas, Vllm
 
 START_SHARE = 0.6  # of a phase's time limit; the measurements need more than the rest
 RECORD_S = 1
+SILENCE_S = 60  # A replica that gives no token for this long hangs. A short time limit shortens it, down to a quarter.
 
 
 class Overrun(Exception):
@@ -51,7 +52,8 @@ class Phase:
         self.trial = trial
         self.gpu = gpu
         self.folder = trial.folder / name
-        self.results: dict[str, Any] = {"phase": name, "gpu": gpu.name, "driver": gpu.driver, "seed": trial.seed}
+        self.results: dict[str, Any] = {"phase": name, "gpu": gpu.name, "driver": gpu.driver, "seed": trial.seed,
+                                        "failure": "it has not ended"}
         self.loads: dict[str, Load] = {}  # by the name of their requests in requests.csv
         self.cleanup = ExitStack()
         self._planners: dict[str, Dynaplan] = {}
@@ -77,6 +79,7 @@ class Phase:
                     yield
                 finally:
                     signal.alarm(0)
+            del self.results["failure"]
         except BaseException as error:
             self.results["failure"] = str(error) if isinstance(error, Exception) else "it was interrupted"
             raise
@@ -107,6 +110,7 @@ class Phase:
                 self.replicas.start(engine, count, level, START_SHARE * self.trial.limit_s)
                 break
             except ChildProcessError as error:
+                self.replicas.require_cuda()
                 if level == levels[-1]:
                     raise
                 self.note(f"That failed: {error}".replace(".log", f"-{level}.log"))
@@ -121,13 +125,20 @@ class Phase:
         return self._planners[name]
 
     def checked(self, condition: Callable[[], object] = lambda: False) -> Callable[[], object]:
-        """The same condition, which raises if a replica or a planner has died."""
+        """The same condition, which raises if a replica or a planner has died, or a replica hangs."""
         def check() -> object:
             for name, planner in self._planners.items():
                 if planner.process.poll() is not None:
-                    raise ChildProcessError(f"Dynaplan exited with status {planner.process.returncode}; see {name}.log")
+                    raise ChildProcessError(f"Dynaplan {how_it_ended(planner.process)}; see {name}.log")
+            self._require_tokens()
             return condition()
         return self.replicas.checked(check)
+
+    def require_answers(self) -> None:
+        """Otherwise, a planner that hangs would seem to have no estimate."""
+        for name, planner in self._planners.items():
+            if not planner.state():
+                raise ChildProcessError(f"Dynaplan does not answer; see {name}.log")
 
     def record(self, name: str, read: Callable[[], Mapping[str, object]]) -> None:
         """Appends a line to NAME.jsonl each second, until the phase ends."""
@@ -142,6 +153,7 @@ class Phase:
 
     def replay_journals(self) -> None:
         self.begin("the replay of Dynaplan's journal")
+        self.require_answers()
         for name in list(self._planners):
             self._planners.pop(name).stop()
             replay = self.processes.run([self.trial.program, "replay", f"journal-{name}"])
@@ -152,13 +164,21 @@ class Phase:
 
     def save(self) -> None:
         draft = self.folder / "results.new"
-        draft.write_text(json.dumps(self.results, indent=1))
+        draft.write_text(json.dumps(json.loads(json.dumps(self.results), parse_constant=lambda _: None), indent=1))
         draft.replace(self.folder / "results.json")
         with open(self.folder / "requests.csv", "w", newline="") as file:
             rows = csv.writer(file, lineterminator="\n")
             rows.writerow(("load", "sent", "port", "isl", "osl", "status", "ttft_ms", "itl_ms"))
             rows.writerows((name, unix_time(r.sent), r.port, r.isl, r.osl, r.status, round(r.ttft_ms, 1), round(r.itl_ms, 2))
                            for name, load in self.loads.items() for r in load.requests)
+
+    def _require_tokens(self) -> None:
+        silence_s = min(SILENCE_S, max(SILENCE_S / 4, self.trial.limit_s / 8))
+        since = time.monotonic() - silence_s
+        requests = [request for load in self.loads.values() for request in load.requests]
+        for port in {request.port for request in requests if request.status is None and request.sent < since}:
+            if all(request.heard < since for request in requests if request.port == port):
+                raise ChildProcessError(f"the replica on port {port} has given no token for {silence_s:.0f} s; see vllm-{port}.log")
 
     def _overrun(self, *_: object) -> None:
         raise Overrun(f"its {self.trial.limit_s} s ran out during {self._activity}. To allow more time, set --limit")

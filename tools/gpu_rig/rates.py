@@ -1,11 +1,13 @@
 """What a replica serves at a fixed number of clients, and the rate at which it reaches its targets."""
 
+import math
+import statistics
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
-from base_rig.load import Load, Shape
+from base_rig.load import Load, Request, Shape
 
 from .phase import Phase
 
@@ -17,6 +19,13 @@ class Point:
     rate: float  # requests/s
     ttft_ms: float  # the mean
     itl_ms: float
+
+
+def point_of(rate: float, requests: Sequence[Request], now: float) -> Point:
+    """Requests in flight count with their latencies so far, because leaving them out would leave out the slowest."""
+    ttfts = [min(request.ttft_ms, 1000 * (now - request.sent)) for request in requests]
+    itls = [request.itl_ms for request in requests if request.tokens > 1]
+    return Point(rate, statistics.fmean(ttfts or [math.nan]), statistics.fmean(itls or [math.nan]))
 
 
 def serve_clients(phase: Phase, name: str, clients: Mapping[int, int], shape: Shape, rounds: int = ROUNDS) -> Point:
@@ -65,7 +74,8 @@ def rate_at_targets(points: Sequence[Point], ttft_ms: float, itl_ms: float) -> f
     """The rate at which a mean latency first reaches its target, or None if the points do not enclose it.
 
     A latency grows about as 1 / (1 - load), so its inverse is interpolated."""
-    rooms = sorted((point.rate, min(ttft_ms / point.ttft_ms, itl_ms / point.itl_ms)) for point in points)
+    rooms = sorted((point.rate, min(ttft_ms / point.ttft_ms, itl_ms / point.itl_ms if point.itl_ms > 0 else 0))
+                   for point in points if point.ttft_ms > 0)
     for (low, low_room), (high, high_room) in pairwise(rooms):
         if low_room >= 1 > high_room:
             return low + (high - low) * (low_room - 1) / (low_room - high_room)

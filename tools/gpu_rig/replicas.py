@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from base_rig.fleet import ENVIRONMENT, FIRST_PORT, TOOLS
+from base_rig.installation import Unavailable
 from base_rig.load import MODEL
 from base_rig.nursery_client import Nursery
 from base_rig.probe import call, get, wait_for
@@ -22,6 +23,7 @@ LEAN = {"VLLM_USE_V2_MODEL_RUNNER": "0", "VLLM_USE_FLASHINFER_SAMPLER": "0", "VL
 # The engine's process inherits the imitated GPU.
 REHEARSAL = {"ONE_GPU_REHEARSAL": "1", "VLLM_WORKER_MULTIPROC_METHOD": "fork"}
 ERROR = re.compile(r"\b(\w*(?:Error|Exception): (?!Engine core initialization failed|EngineCore encountered).*)")
+USE_CUDA = "import importlib.util; importlib.util.find_spec('torch') and importlib.import_module('torch').zeros(1, device='cuda')"
 ATTENTION = re.compile(r"Using (?:AttentionBackendEnum\.)?([A-Z_]+) (?:attention )?backend")
 
 
@@ -41,6 +43,7 @@ class Replicas:
     def __init__(self, processes: Processes, vllm: Vllm, scratch: Path) -> None:
         """`scratch` gets sockets and compiled code."""
         self.ports: list[int] = []
+        self._processes = processes
         self._folder = processes.folder
         self._vllm = vllm
         self._scratch = scratch
@@ -58,7 +61,7 @@ class Replicas:
                                  {**engine.variables(port), "VLLM_CACHE_ROOT": str(self._scratch / str(port))})
         try:
             if not wait_for(self.checked(self._all_answer), limit_s):
-                raise TimeoutError(f"vLLM did not start within {limit_s:.0f} s; see vllm-*.log")
+                raise TimeoutError(f"vLLM did not start within {limit_s:.0f} s. If vllm-*.log shows progress, raise --limit")
         except ChildProcessError:
             for port in self.ports:
                 self._nursery.kill(port)
@@ -74,6 +77,11 @@ class Replicas:
                 raise ChildProcessError(f"the replica on port {port} exited{cause}; see {self._log(port).name}")
             return condition()
         return check
+
+    def require_cuda(self) -> None:
+        """vLLM hides a missing or old driver behind other errors."""
+        if not self._vllm.rehearsal and (result := self._processes.run([self._vllm.python, "-c", USE_CUDA])).returncode:
+            raise Unavailable(f"PyTorch cannot use the GPU ({' '.join(ERROR.findall(result.stdout)[-1:])[:300]})")
 
     def describe(self) -> dict[str, object]:
         attention = ATTENTION.search(self._log(FIRST_PORT).read_text(errors="replace"))

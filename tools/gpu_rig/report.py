@@ -35,14 +35,15 @@ def capacity_lines(results: Results) -> Iterator[str]:
     steps = results["steps"]
     yield f"The full rate is {results['full']['rate']:.1f} requests/s, with {results['clients']} clients."
     yield (f"The sweep puts the true capacity at {results['capacity']:.1f} requests/s." if results.get("capacity")
-           else "The sweep has not found the true capacity.")
+           else "The true capacity is unknown, because the sweep did not reach the targets from below.")
+    yield "Dynaplan's capacity is in requests/s, with its range while it extrapolates:"
     yield from table(("Load", "Requests/s", "TTFT, ms", "ITL, ms", "Capacity from scrapes", "Capacity from FPMs"),
                      [(f"{step['share']:.0%}", f"{step['rate']:.1f}", cell(step["ttft_ms"], ".0f"), cell(step["itl_ms"], ".1f"),
                        stated_cell(step["stated"]["scrapes"]), stated_cell(step["stated"]["fpms"])) for step in steps])
     if "windows" in results:
-        yield "The last 60 s of each load, as Dynaplan states them from scrapes / as the client measured them:"
+        yield "The last 60 s, as Dynaplan states them from scrapes / as the client measured them:"
         yield from table(("Load", "TTFT, ms", "ITL, ms", "In time"),
-                         [(f"{step['share']:.0%}", *window_cells(window)) for step, window in zip(steps, results["windows"])])
+                         [(name, *window_cells(window)) for name, window in results["windows"].items()])
 
 
 def loop_lines(results: Results) -> Iterator[str]:

@@ -12,10 +12,11 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path[1:1] = [str(ROOT / "tools"), str(ROOT / "tests/lint")]
 
 import case_runner  # noqa: E402
+from base_rig.load import Request  # noqa: E402
 from gpu_rig import capacity, loop  # noqa: E402
 from gpu_rig.hpa import Rule  # noqa: E402
 from gpu_rig.models import GIB, MEASURED  # noqa: E402
-from gpu_rig.rates import Point, rate_at_targets  # noqa: E402
+from gpu_rig.rates import Point, point_of, rate_at_targets  # noqa: E402
 from gpu_rig.standby import StandbyFleet  # noqa: E402
 
 
@@ -27,6 +28,11 @@ class TrueCapacity(unittest.TestCase):
 
     def test_the_ttft_can_come_first(self):
         self.assertAlmostEqual(rate_at_targets([Point(10, 500, 5), Point(20, 4000, 6)], 1000, 50), 10 + 10 / 1.75)
+
+    def test_a_stalled_step_counts_as_too_slow(self):
+        stalled = point_of(20, [Request(sent=0, osl=9), Request(sent=2, osl=9)], now=4)
+        self.assertEqual(stalled.ttft_ms, 3000)
+        self.assertEqual(rate_at_targets([Point(10, 100, 5), stalled, point_of(0, [], 4)], 2000, 10), 15)
 
     def test_it_is_not_extrapolated(self):
         self.assertIsNone(rate_at_targets(self.QUEUE, 2000, 100))

@@ -55,7 +55,7 @@ class Rehearsal(unittest.TestCase):
         for source in "scrapes", "fpms":
             self.assertGreater(results["steps"][1]["stated"][source]["capacity"], 0)
         self.assertGreater(results["capacity"], 0)
-        self.assertGreater(min(results["windows"][1]["itl_ms"]), 0)
+        self.assertGreater(min(results["windows"]["35%"]["itl_ms"]), 0)
 
     def check_loop(self, results):
         fleets = results["fleets"]

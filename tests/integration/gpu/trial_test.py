@@ -150,25 +150,45 @@ class Failures(TrialCase):
         self.assertGreater(results["full"]["rate"], results["idle"]["rate"])
 
     def test_a_phase_that_overruns_does_not_stop_the_next(self):
-        output = self.ends(self.start("llama-8b", "qwen-30b-a3b", "--limit", "10"), 1, "the phase qwen-30b-a3b failed")
-        self.assertIn("the phase llama-8b failed: its 10 s ran out during ", output)
+        output = self.ends(self.start("llama-8b", "qwen-30b-a3b", "--limit", "20"), 1, "the phase qwen-30b-a3b failed")
+        self.assertIn("the phase llama-8b failed: its 20 s ran out during ", output)
         self.assertIn("set --limit", self.left_behind()["failure"])
 
-    def test_an_interruption(self):
+    def test_a_second_trial_and_an_interruption(self):
         trial = self.start("llama-8b")
         self.read_until(trial, LIGHT_LOAD)
+        self.ends(self.start("llama-8b"), 1, "another trial is writing to out")
         trial.terminate()
-        self.ends(trial, 128 + signal.SIGTERM)
+        self.ends(trial, 128 + signal.SIGTERM, "the phase llama-8b failed: it was interrupted")
         results = self.left_behind()
         self.assertEqual(results["failure"], "it was interrupted")
         self.assertGreater(len((self.phase / "requests.csv").read_text().splitlines()), 3 * results["clients"])
 
     def test_a_killed_trial_leaves_its_results_and_frees_the_gpu(self):
         trial = self.start("llama-8b")
-        self.read_until(trial, "The full rate")
+        self.read_until(trial, LIGHT_LOAD)
+        children = pathlib.Path(f"/proc/{trial.pid}/task/{trial.pid}/children").read_text().split()
+        self.assertEqual(len(children), 3)  # two planners and the nursery
         trial.kill()
-        until(lambda: not any(map(is_running, self.pids())), "the replicas end")
-        self.assertEqual(json.loads((self.phase / "results.json").read_text())["engine"]["model"], "llama-8b")
+        until(lambda: not any(map(is_running, self.pids() + children)), "all processes end")
+        results = json.loads((self.phase / "results.json").read_text())
+        self.assertEqual((results["engine"]["model"], results["failure"]), ("llama-8b", "it has not ended"))
+
+    def test_a_replica_that_hangs(self):
+        trial = self.start("llama-8b", "--limit", "120")
+        self.read_until(trial, LIGHT_LOAD)
+        os.kill(self.pids()[0], signal.SIGSTOP)
+        self.ends(trial, 1, "the replica on port 8100 has given no token for 15 s")
+        self.assertIn("full", self.left_behind())
+
+    def test_a_driver_that_pytorch_cannot_use(self):
+        self.variables["FAKE_START"] = "failing"
+        (self.folder / "torch.py").write_text("raise RuntimeError('the driver is too old')")
+        self.ends(self.start("llama-8b"), 1, "PyTorch cannot use the GPU (RuntimeError: the driver is too old)")
+        self.assertEqual(len(self.pids()), 2)
+
+    def test_a_program_that_is_not_dynaplan(self):
+        self.ends(self.start("llama-8b", "--program", shutil.which("true")), 1, "Dynaplan exited with status 0")
 
 
 if __name__ == "__main__":
