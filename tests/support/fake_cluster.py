@@ -20,6 +20,8 @@ After the first `add_node`, a pod needs free GPUs, and is pending until there ar
     cluster.add_node("node-a", gpus=8)
     cluster.add_model("team-a", "code", replicas=3, nodes=["node-a", "node-a"])   # the scheduler places the third
     cluster.add_pod("ml", "training", gpus=4)
+    cluster.add_quota("team-a", gpus=4)   # further pods are not created, and their Deployment has the condition ReplicaFailure
+    cluster.kill_node("node-a")
 """
 
 import contextlib
@@ -28,13 +30,15 @@ import functools
 import json
 import pathlib
 import socket
+import time
 from collections.abc import Iterable
 
 from fake_cluster_api import Api, Fault
 from fake_cluster_http import LoopbackServer
-from fake_cluster_nodes import GPU, GPU_TYPE, node_of
+from fake_cluster_nodes import GPU, GPU_TYPE, is_dead, is_overdue, node_of, termination, victims_of
 from fake_cluster_pods import ENGINE, REVISION, Controllers, Pages, Serving, pod_status
-from fake_cluster_store import KINDS, Selection, Store, Watch, merge_patch
+from fake_cluster_quotas import QUOTA
+from fake_cluster_store import KINDS, Selection, Store, Watch, merge_patch, timestamp_of
 
 LABEL = "dynaplan/managed"
 Names = str | tuple[str, ...] | None
@@ -62,6 +66,10 @@ class FakeObject:
     def delete(self) -> None:
         with self.cluster.store.lock:
             self.cluster.controllers.on_write(self.cluster.store.remove(*self.key))
+
+    def terminate(self, grace_s: int, ago_s: int = 0) -> None:
+        """Deletes a pod gracefully. A Deployment replaces it at once, and it stays until `delete` or `end_terminations`."""
+        self.patch(termination(grace_s, ago_s))
 
     def events(self, *reasons: str) -> list[dict]:
         """The Events on objects of this name, oldest first. With `reasons`, only those."""
@@ -123,11 +131,12 @@ class FakeWorkload(FakeObject):
             self.cluster.put(item, "kubectl-rollout")
 
     def set_ready(self, ready: bool) -> None:
-        """For the present pods and later ones."""
+        """For the present pods that have a living node, and for later ones."""
         with self.cluster.store.lock:
             self.serving.ready = ready
             for pod in self.pods():
-                pod.patch({"status": pod_status(pod.get()["status"]["podIP"], ready)})
+                if (node := node_of(pod.get())) and node not in self.cluster.dead_nodes():
+                    pod.patch({"status": pod_status(pod.get()["status"]["podIP"], ready)})
 
     def add_autoscaler(self, kind: str = "HorizontalPodAutoscaler") -> FakeObject:
         """An HPA or a ScaledObject, which does nothing."""
@@ -183,7 +192,7 @@ class FakeCluster(contextlib.ExitStack):
         """Creates or replaces an object."""
         with self.store.lock:
             self.controllers.on_write(self.store.write(item, manager))
-        return FakeObject(self, item["kind"], item["metadata"].get("namespace", ""), item["metadata"]["name"])
+        return self.handle(item)
 
     def objects(self, kind: str, namespace: str | None = None) -> list[dict]:
         """In the order of their creation. Do not change them."""
@@ -195,6 +204,53 @@ class FakeCluster(contextlib.ExitStack):
         self.controllers.has_nodes = True
         return self.put({"kind": "Node", "metadata": {"name": name, "labels": {GPU_TYPE: gpu_type, GPU + ".count": str(gpus)}}, "spec": {},
                          "status": {"capacity": capacity, "allocatable": capacity}})
+
+    def cordon(self, node: str) -> None:
+        taint = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule", "timeAdded": timestamp_of(time.time())}
+        with self.store.lock:
+            taints = self.store.get("Node", "", node)["spec"].get("taints", [])
+            FakeObject(self, "Node", "", node).patch({"spec": {"unschedulable": True, "taints": [*taints, taint]}})
+
+    def kill_node(self, node: str, ago_s: int = 0) -> None:
+        """Its kubelet stops reporting, so its pods are not ready, and none of them ends. Nothing evicts them."""
+        since = timestamp_of(time.time() - ago_s)
+        taints = [{"key": "node.kubernetes.io/unreachable", "effect": effect, "timeAdded": since} for effect in ("NoSchedule", "NoExecute")]
+        condition = {"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown", "lastTransitionTime": since}
+        with self.store.lock:
+            FakeObject(self, "Node", "", node).patch({"spec": {"taints": taints}, "status": {"conditions": [condition]}})
+            for pod in self.pods_on(node):
+                pod.patch({"status": pod_status(pod.get()["status"]["podIP"], False)})
+
+    def dead_nodes(self) -> set[str]:
+        return {node["metadata"]["name"] for node in self.objects("Node") if is_dead(node)}
+
+    def handle(self, item: dict) -> FakeObject:
+        return FakeObject(self, item["kind"], item["metadata"].get("namespace", ""), item["metadata"]["name"])
+
+    def pods_on(self, node: str) -> list[FakeObject]:
+        return [self.handle(pod) for pod in self.objects("Pod") if node_of(pod) == node]
+
+    def end_terminations(self) -> None:
+        """Removes the pods whose grace period is over, unless they have a finalizer or a dead node."""
+        with self.store.lock:
+            for pod in self.objects("Pod"):
+                if is_overdue(pod) and not pod["metadata"].get("finalizers") and node_of(pod) not in self.dead_nodes():
+                    self.handle(pod).delete()
+
+    def preempt_for(self, pod: FakeObject) -> list[FakeObject]:
+        """If the pod is pending, it takes the place of pods with a lower `priority`. Returns those."""
+        with self.store.lock:
+            victims = [] if node_of(pod.get()) else victims_of(self.store, pod.get())
+            removed = [self.store.remove(*self.handle(victim).key) for victim in victims]
+            self.controllers.on_write(pod.get())
+            for victim in removed:
+                self.controllers.on_write(victim)
+            return [self.handle(victim) for victim in victims]
+
+    def add_quota(self, namespace: str, gpus: int) -> FakeObject:
+        """It limits the pods of workloads. Those of `add_pod` count, but are never refused."""
+        return self.put({"kind": "ResourceQuota", "metadata": {"namespace": namespace, "name": "gpus"},
+                         "spec": {"hard": {QUOTA: str(gpus)}}})
 
     def add_pod(self, namespace: str, name: str, gpus: int = 1, node: str | None = None, **spec: object) -> FakeObject:
         """A pod of no workload."""

@@ -8,7 +8,8 @@ import json
 import threading
 
 from fake_cluster_http import Exchange, Listener, LoopbackServer
-from fake_cluster_nodes import UNSCHEDULABLE, find_node, is_ready, node_of, removal_order
+from fake_cluster_nodes import UNSCHEDULABLE, find_node, is_ready, is_terminating, node_of, removal_order, termination
+from fake_cluster_quotas import refusal_of, write_usage
 from fake_cluster_store import Store, merge_patch
 from fake_vllm import Batcher
 
@@ -29,7 +30,8 @@ class Serving:
     ready: bool = True  # of new pods. A pod that is not ready refuses connections,
     works_unready: bool = False  # unless it has been ready, and this is set.
     nodes: list[str] = dataclasses.field(default_factory=list)  # of the next pods. The scheduler places the rest.
-    lingers: bool = False  # a removed pod is terminating until the test deletes it
+    lingers: bool = False  # a removed pod is terminating until the test deletes it, or calls `end_terminations`
+    grace_s: int = 600  # of such a pod
     old_template: dict | None = None  # of a Deployment's pods in a rollout that stands still after one surge pod
     engines: int = 0
     indexes: list[int] = dataclasses.field(default_factory=list)  # of a Deployment's pods
@@ -102,9 +104,13 @@ class Controllers:
         self.numbers = itertools.count()
         self.has_nodes = False  # otherwise, all pods run on one node that the API does not list
         self.pending: list[tuple[str, str]] = []
+        self.refusals: dict[tuple[str, str, str], str] = {}  # why a quota does not let a workload create its pods
 
     def on_write(self, item: dict) -> None:
         self.follow_owners(item)
+        for key in list(self.refusals):
+            self.follow(key)
+        write_usage(self.store)
         for namespace, name in list(self.pending):
             if (pod := self.store.find("Pod", namespace, name)) and not (node := find_node(self.store, pod)):
                 continue
@@ -137,34 +143,44 @@ class Controllers:
             present = self.store.find("Pod", namespace, name)
             if wanted.get(name) != pod or not present:
                 self.stop_pod(namespace, name)
+                if present and is_terminating(present):
+                    continue
                 if present and serving.lingers and node_of(present):
-                    self.store.write(merge_patch(present, {"metadata": {"deletionTimestamp": self.store.timestamp()}}))
+                    self.store.write(merge_patch(present, termination(serving.grace_s)))
                 elif present:
                     self.store.remove("Pod", namespace, name)
-        self.made[key] = wanted
-        ready = sum([all([self.run_pod(namespace, pod, serving, serving.worker_pages if place else serving.pages)
+        self.refusals.pop(key, None)
+        ready = sum([all([self.run_pod(key, pod, serving, serving.worker_pages if place else serving.pages)
                           for place, pod in enumerate(replica)]) for replica in replicas])
+        self.made[key] = {name: pod for name, pod in wanted.items() if self.store.find("Pod", namespace, name)}
+        created = sum(replica[0]["metadata"]["name"] in self.made[key] for replica in replicas)
         serving.engines = sum(list(self.pod_servers[namespace, name].pages.values()).count(ENGINE)
                               for name in wanted if (namespace, name) in self.pod_servers)
         if workload:
-            self.write_status(self.note_revision(workload, serving) if key[0] == "Deployment" else workload, len(replicas), ready,
-                              1 if serving.old_template else len(replicas))
+            self.write_status(self.note_revision(workload, serving) if key[0] == "Deployment" else workload, created, ready,
+                              1 if serving.old_template else created, self.refusals.get(key))
 
     def replicas_of(self, workload: dict, serving: Serving) -> list[list[dict]]:
         count = workload["spec"]["replicas"]
         if workload["kind"] != "Deployment":
             return [replica_of(workload, index) for index in range(count)]
         running = workload | {"spec": workload["spec"] | {"template": serving.old_template or workload["spec"]["template"]}}
-        pods = {index: pod for index in serving.indexes
-                if (pod := self.store.find("Pod", workload["metadata"]["namespace"], replica_of(running, index)[0]["metadata"]["name"]))}
+
+        def pod_at(index: int) -> dict | None:
+            return self.store.find("Pod", workload["metadata"]["namespace"], replica_of(running, index)[0]["metadata"]["name"])
+
+        pods = {index: pod for index in serving.indexes if (pod := pod_at(index)) and not is_terminating(pod)}
         kept = removal_order(pods)[max(0, len(pods) - count):]
-        unused = (index for index in itertools.count() if index not in kept)
+        unused = (index for index in itertools.count() if index not in kept and not ((pod := pod_at(index)) and is_terminating(pod)))
         serving.indexes = sorted([*kept, *itertools.islice(unused, count - len(kept))])
         return [replica_of(running, index) for index in serving.indexes] + ([replica_of(workload, 0)] if serving.old_template else [])
 
-    def run_pod(self, namespace: str, wanted: dict, serving: Serving, pages: Pages) -> bool:
+    def run_pod(self, key: tuple[str, str, str], wanted: dict, serving: Serving, pages: Pages) -> bool:
         """Whether the pod is ready."""
-        name, number = wanted["metadata"]["name"], next(self.numbers)
+        namespace, name, number = key[1], wanted["metadata"]["name"], next(self.numbers)
+        if not self.store.find("Pod", namespace, name) and (refusal := refusal_of(self.store, namespace, wanted)):
+            self.refusals.setdefault(key, refusal)
+            return False
         pod = self.store.find("Pod", namespace, name) or self.placed(
             merge_patch(wanted, {"metadata": {"namespace": namespace}}), serving.nodes.pop(0) if serving.nodes else None, serving.ready)
         if not is_ready(pod):
@@ -189,7 +205,9 @@ class Controllers:
         numbered = merge_patch(deployment, {"metadata": {"annotations": {REVISION: str(len(revisions))}}})
         return self.store.write(numbered, "kube-controller-manager")
 
-    def write_status(self, workload: dict, replicas: int, ready: int, updated: int) -> None:
+    def write_status(self, workload: dict, replicas: int, ready: int, updated: int, refusal: str | None) -> None:
         counts = {"replicas": replicas, "updatedReplicas": updated, "readyReplicas": ready, "availableReplicas": ready}
         status = {name: count for name, count in counts.items() if count}
+        if refusal and workload["kind"] == "Deployment":
+            status["conditions"] = [{"type": "ReplicaFailure", "status": "True", "reason": "FailedCreate", "message": refusal}]
         self.store.write(workload | {"status": status | {"observedGeneration": workload["metadata"]["generation"]}})

@@ -28,6 +28,7 @@ class Kind:
 
 KINDS = {kind.name: kind for kind in (
     Kind("Pod", "pods", "v1"), Kind("Event", "events", "v1"), Kind("Node", "nodes", "v1"),
+    Kind("ResourceQuota", "resourcequotas", "v1"),
     Kind("Deployment", "deployments", "apps/v1", scalable=True), Kind("StatefulSet", "statefulsets", "apps/v1", scalable=True),
     Kind("HorizontalPodAutoscaler", "horizontalpodautoscalers", "autoscaling/v1"), Kind("Lease", "leases", "coordination.k8s.io/v1"),
     Kind("ResourceClaim", "resourceclaims", "resource.k8s.io/v1"), Kind("EndpointSlice", "endpointslices", "discovery.k8s.io/v1"),
@@ -42,6 +43,10 @@ class ApiError(Exception):
         self.code = code
         self.status = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "message": message, "reason": reason,
                        "code": code}
+
+
+def timestamp_of(seconds: float) -> str:
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))
 
 
 def merge_patch(target: object, patch: object) -> object:
@@ -156,7 +161,7 @@ class Store:
     def timestamp(self) -> str:
         """A second later at each call, so that the order of writes shows without waiting."""
         self.clock += 1
-        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self.clock))
+        return timestamp_of(self.clock)
 
     def find(self, kind: str, namespace: str, name: str) -> dict | None:
         return self.objects[kind].get((namespace, name))

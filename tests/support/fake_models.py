@@ -75,13 +75,21 @@ class Models(contextlib.ExitStack):
 
     def schedule(self) -> None:
         while not self.done.wait(0.2):
-            for name, fleet in self.fleets.items() if (planner := self.planner) else ():
+            for name in filter(self.polls, self.fleets) if (planner := self.planner) else ():
                 below = f"/deployments/{name}" if name else ""
                 with contextlib.suppress(OSError, http.client.HTTPException):
                     code, decision = planner.call("GET", f"{below}/v1/decisions/open")
-                    if code == 200:
-                        fleet.scale(decision["decode"])
-                        planner.call("POST", f"{below}/v1/decisions/{decision['decision_id']}/complete")
+                    if code == 200 and (answer := self.carry_out(name, decision)):
+                        planner.call("POST", f"{below}/v1/decisions/{decision['decision_id']}/{answer}")
+
+    def polls(self, name: str) -> bool:
+        """Whether the scheduler asks for this model's decisions."""
+        return True
+
+    def carry_out(self, name: str, decision: dict) -> str | None:
+        """Returns the scheduler's answer: "complete", "fail" or none."""
+        self.fleets[name].scale(decision["decode"])
+        return "complete"
 
     def run(self, *words, code: int = 0) -> subprocess.CompletedProcess:
         done = subprocess.run([self.dynaplan, *words, "--url", self.planner.url], capture_output=True, text=True, timeout=BOUND_S)
