@@ -173,7 +173,8 @@ class ClusterStage(Stage):
     def is_kept_out(self, model: Model) -> bool:
         workload = self.workloads[model.name]
         if workload.key in self.cluster.controllers.refusals:
-            freed = sum(other.spare * other.gpus for other in self.models.values() if other.namespace == model.namespace and not other.fixed)
+            neighbors = [other for other in self.models.values() if other.namespace == model.namespace]
+            freed = sum(other.spare * other.gpus for other in neighbors if not other.fixed)
             return not refusal_of(self.cluster.store, model.namespace, workload.get()["spec"]["template"], freed) or self.waits(model)
         return self.waits(model)
 
