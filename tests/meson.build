@@ -84,6 +84,12 @@ foreach name : ['models_failures_test', 'models_file_test', 'models_kinds_test',
 endforeach
 test('models_seeded_test, many seeds', find_program('python3'), suite: ['long', 'long-models'], timeout: 1800, depends: dynaplan, env: models_env,
   args: [files('program/models_seeded_test.py'), dynaplan, '--seeds', get_option('b_sanitize') == 'none' ? '3-66' : '3-10'])
+# Among these seeds: a typo beside a deleted model (2), a scale-down that stays open (27), a lost acknowledgement (39),
+# a dead node's terminating pods (64), another team's pod that never ends (66), and a quota that spare replicas fill (100).
+test('events_seeded_test', find_program('python3'), suite: 'program', timeout: 900, depends: dynaplan, env: models_env,
+  args: [files('program/events_seeded_test.py'), dynaplan, '--seeds', '0,1,2,27,39,64,66,100'])
+test('events_seeded_test, many seeds', find_program('python3'), suite: ['long', 'long-models'], timeout: 3600, depends: dynaplan, env: models_env,
+  args: [files('program/events_seeded_test.py'), dynaplan, '--seeds', get_option('b_sanitize') == 'none' ? '0-299' : '3-18'])
 test('models_engines_test', find_program('python3'), suite: 'program', timeout: 600, depends: dynaplan, env: models_env,
   args: [files('program/models_engines_test.py'), dynaplan])
 # Likewise: build/tests/live_load, the engines of the live measurements and fault tests.
