@@ -14,9 +14,8 @@ from events_stages import ClusterStage, SchedulerStage, Stage
 
 from fake_cluster_nodes import GPU_TYPE, is_terminating, node_of
 
-SURGE_S = 6
 # When an event begins, in seconds after the planner has settled. None is before the planner starts.
-ANY_TIME, BEFORE_SURGE, BEFORE_START = (0, 12), (0, 3), None
+SURGE_S, ANY_TIME, BEFORE_SURGE, BEFORE_START = 6, (0, 12), (0, 3), None
 HOUR = 3600
 
 
