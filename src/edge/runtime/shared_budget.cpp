@@ -109,7 +109,9 @@ Result<void> SharedBudget::regroup(budget::ArbiterConfig config) {
     std::vector<Seat> seats;
     for (const auto& seat : from) {
         seats.push_back(seat ? std::move(seats_[*seat]) : Seat{Member{}});
-        if (!seat) seats.back().may_be_renamed = removes && arbiter_.settled();
+        if (seat || !removes || !arbiter_.settled()) continue;
+        seats.back().may_be_renamed = true;
+        seats.back().learns_until = now() + arbiter_.config().settle;  // also if its planner never starts
     }
     seats_ = std::move(seats);
     return {};
@@ -171,7 +173,7 @@ void SharedBudget::wake() {
     for (Seat& seat : seats_) {
         if (!seat.learns_until || now() < *seat.learns_until) continue;
         seat.learns_until.reset();
-        seat.may_be_renamed = seat.may_be_renamed && seat.member.service == nullptr;
+        seat.may_be_renamed = false;
         hand_on_soon();
     }
     if (const auto due = arbiter_.next_due(); due && *due <= now()) review();

@@ -66,8 +66,8 @@ public:
     // Another budget. An error says why it cannot be.
     Result<void> change(Gpus most, Gpus least);
     // Another list of deployments. Those that stay keep their GPUs. A new one may be a removed one with
-    // another name, so no limit rises until it has learned what it holds. Call set_members() and review()
-    // next.
+    // another name, so no limit rises while it may be learning what it holds. Call set_members() and
+    // review() next.
     Result<void> regroup(budget::ArbiterConfig);
     void set_members(const std::vector<Member>&);
     void review();
@@ -115,7 +115,7 @@ private:
         // stays in force. Without a predecessor it gets no limit, which could make it scale down.
         std::optional<TimePoint> learns_until;
         bool has_predecessor = false;
-        bool may_be_renamed = false;  // until it has learned its replicas
+        bool may_be_renamed = false;  // until `learns_until`
         Gpus earlier_limit{};         // before the last regroup
         bool deferred = false;        // its last proposal, for a higher limit
         double rps_per_gpu = 1.0;
