@@ -83,7 +83,9 @@ bool Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
     const bool ordered = s.fleet.awaits_order();
     const bool grew = s.fleet.reconcile(ready, !heard_again, now);
     if (grew && !heard_again) s.grown_at = now;
-    if (!always_ || open_.empty() || !open_.back().proposal) {
+    // The default policy can raise an open order several times, so a start does not wait for an
+    // acknowledgement.
+    if (!classic_ || !always_ || open_.empty() || !open_.back().proposal) {
         // A worker that counts though it never reported has not shown when it started.
         const bool told = listed() && !inventory.ready;
         s.fleet.startup().counted(told ? std::min(ready, workers.reported) : ready, !heard_again, now);

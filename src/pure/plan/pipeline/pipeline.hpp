@@ -25,7 +25,7 @@ class Pipeline final : public ScalingPolicy {
 public:
     explicit Pipeline(const PlannerConfig&);
 
-    [[nodiscard]] std::uint32_t revision() const override { return 22; }
+    [[nodiscard]] std::uint32_t revision() const override { return 23; }
     TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
     [[nodiscard]] const PlannerConfig& config() const override { return config_; }

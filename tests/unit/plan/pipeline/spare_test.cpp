@@ -38,4 +38,16 @@ TEST_CASE("spare stage: an order waits for GPUs for at most 3 minutes") {
     CHECK_FALSE(at(191.0).changed);
 }
 
+TEST_CASE("spare stage: while requests miss, an order waits for less than 30 s") {
+    SpareStage stage;
+    const NodeChoice choice{Replicas{2}, Replicas{5}, Replicas{5}, Replicas{9}, false, true};
+    CHECK(stage.run(choice, {Replicas{2}, Replicas{2}}, at_seconds(10.0)).changed);
+    CHECK_FALSE(stage.run(choice, {Replicas{2}, Replicas{2}}, at_seconds(35.0)).changed);
+}
+
+TEST_CASE("spare stage: only the replicas beyond those that are due at once wait") {
+    const NodeChoice choice{Replicas{0}, Replicas{3}, Replicas{3}, Replicas{9}, false, false, Replicas{1}};
+    CHECK(SpareStage{}.run(choice, {Replicas{0}, Replicas{0}}, {}).changed.value().replicas == Replicas{1});
+}
+
 }  // namespace dynaplan::plan::pipeline::spare_test

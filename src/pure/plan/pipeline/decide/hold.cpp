@@ -22,6 +22,16 @@ std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, con
     return std::nullopt;
 }
 
+// Whether `count` may replace the open decision. A scheduler may be down, may have lost its answer, or may
+// answer only when the new replicas are ready.
+bool replaces_open_decision(Replicas count, const RoleTick& tick) {
+    if (tick.restraint.closed != Reason::decision_pending) return false;
+    const Replicas desired = tick.desired();
+    const bool is_late = tick.now - tick.restraint.since.value_or(tick.now) >= Seconds{longest_own_wait_s};
+    if (count > desired) return is_late || desired <= tick.ready;
+    return count < desired && is_late && desired == tick.ready;
+}
+
 Held held_count(StageResult in, bool ready_suffice, std::optional<Replicas> without_spare,
                 const std::optional<Hold>& missing, const Facts& facts, const PlannerConfig& config) {
     const RoleTick& tick = facts.tick;
@@ -59,24 +69,25 @@ Held held_count(StageResult in, bool ready_suffice, std::optional<Replicas> with
     if (const Replicas count = std::max(in.replicas, without_spare.value_or(desired));
         is_changing && count < desired)
         return {{count, Reason::scale_down}};
-    if (restraint.closed) {
+    const bool replaces = replaces_open_decision(std::max(in.replicas, config.minimum(tick.role)), tick);
+    if (restraint.closed && !replaces) {
         const Held held{{desired, *restraint.closed}, restraint.frozen};
         if (restraint.closed == Reason::paused || restraint.closed == Reason::standby ||
             restraint.closed == Reason::workload_missing)
             return held;
-        // Replicas that have not started may be taken back, and so may a scale to zero.
+        // Replicas that have not started may be taken back.
         const Replicas least = std::max({in.replicas, tick.ready + kept, config.minimum(tick.role)});
         if (least < desired && !blind) return {{least, in.reason}, false, true};
-        if (restraint.frozen && desired == Replicas{0} && in.replicas > desired) return {in, false, true};
         if (restraint.frozen || in.replicas <= desired) return held;
     }
     const Replicas known = std::min(desired, facts.unheard.enough.value_or(desired));
-    if (blind && in.replicas < known) return {{known, known < desired ? Reason::scale_down : *blind}};
+    if (blind && in.replicas < known)
+        return {{known, known < desired ? Reason::scale_down : *blind}, false, replaces};
     // While engines are still being discovered, a scale-up must not end below the fleet that is known to
     // exist.
     if (restraint.growth_at_least && in.replicas > desired)
         in.replicas = std::max(in.replicas, *restraint.growth_at_least + (in.replicas - desired));
-    return {in};
+    return {in, false, replaces};
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace dynaplan::plan::pipeline {
 struct Held {
     StageResult result;
     bool frozen = false;                 // not even the minimum or the budget may change the count
-    bool cancels = false;                // takes back a pending change, and may supersede the open decision
+    bool cancels = false;                // a change may supersede the open decision
     std::optional<Hold> missing_data{};  // the planner's guard does not know of this hold
 };
 

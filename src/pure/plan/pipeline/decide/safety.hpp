@@ -1,10 +1,12 @@
-// The last stage: three limits that know the measured load, the replicas and the workloads, but not why a
+// Three limits that know the measured load, the replicas and the workloads, but not why a
 // count was chosen. They also stop faults of the earlier stages that nobody has found yet.
 //
 // 1. No decision removes a serving replica that the present load needs.
 // 2. While requests arrive, a role is not left at zero if any of its pools can start a replica.
 // 3. A role grows to at most twice what its highest load needs, plus a few, unless growth has raised the
 //    work served. Without stored state, the highest load is the present one, so a restart only tightens this.
+//
+// Only the plan of the nodes follows. It adds spare replicas, and never delays a count that a limit has set.
 #pragma once
 
 #include <optional>

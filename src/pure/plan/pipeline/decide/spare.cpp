@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -12,13 +14,13 @@ constexpr Seconds longest_wait_for_gpus{180.0};  // a new node takes about as lo
 
 OnNodes SpareStage::run(const NodeChoice& choice, const NodeTerms& terms, TimePoint now) {
     const Replicas kept = std::min({terms.kept, choice.desired, choice.most});
-    const Replicas room = std::max(choice.desired, terms.room.value_or(choice.decided));
+    const Replicas room = std::max({choice.desired, choice.at_once, terms.room.value_or(choice.decided)});
     waits_since_ = choice.decided > room ? std::optional{waits_since_.value_or(now)} : std::nullopt;
 
     OnNodes out{std::nullopt, {std::min(choice.needed, choice.decided), choice.decided}};
     if (kept > choice.decided) out.changed = {kept, Reason::spare_kept};
-    if (waits_since_ && now - *waits_since_ < longest_wait_for_gpus)
-        out.changed = {room, Reason::awaiting_gpus};
+    const Seconds longest_wait = choice.misses ? Seconds{longest_own_wait_s} : longest_wait_for_gpus;
+    if (waits_since_ && now - *waits_since_ < longest_wait) out.changed = {room, Reason::awaiting_gpus};
     if (terms.kept > Replicas{0}) out.ask.spare = std::max(kept, choice.decided) - out.ask.needed;
     if (out.ask.spare > Replicas{0}) {
         without_spare_ = out.ask.needed;

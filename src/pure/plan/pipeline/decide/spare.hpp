@@ -16,6 +16,8 @@ struct NodeChoice {
     Replicas needed{};     // at most `decided`, which the scale-down rate and batch work can hold up
     Replicas most{};       // that the maximum and the budgets allow, once every other wish is met
     bool is_held = false;  // nothing may go now, so `needed` does not show which replicas are spare
+    bool misses = false;   // requests do, for lack of replicas
+    Replicas at_once{};    // this many never wait
 };
 
 struct OnNodes {

@@ -16,6 +16,8 @@ inline constexpr double outcome_window_s =
     60.0;                                     // of the measured attainment; short enough to show an incident
 inline constexpr double full_share = 0.98;    // of a role's capacity; the rest is jitter
 inline constexpr double most_replicas = 1e6;  // keeps absurd inputs far from integer overflow
+// For which a wait of the planner's own may keep a needed replica back. The order goes out at the next tick.
+inline constexpr double longest_own_wait_s = 25.0;
 // Engines of one kind, and errors of the model, differ less.
 inline constexpr double distinct_pace_factor = 1.15;
 
