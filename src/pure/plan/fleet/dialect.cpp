@@ -55,6 +55,12 @@ bool stayed_busy(const Dialect::Engine& e, const PassFacts& facts) {
     return !e.queue.empty() || std::min(e.last.batch, facts.shape.batch) >= continuous_batch;
 }
 
+// No pass is longer than the time since the one before, whose report may have come `late`.
+double longest_pass(const Dialect::Engine& e, Seconds late, TimePoint now) {
+    if (!e.baseline || e.last.empty()) return longest_pass_s;
+    return std::clamp((now - e.passed_at + late).count(), shortest_pass_s, longest_pass_s);
+}
+
 // The tokens that each request gained between two passes of the same batch size.
 std::optional<double> growth_of(const model::PassShape& before, const model::PassShape& after) {
     if (after.batch <= 0.0 || after.batch != before.batch) return std::nullopt;
@@ -176,7 +182,8 @@ PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
             now - e.passed_at < silent_after_ && !e.last.empty() ? e.missed + reports - 1.0 : reports - 1.0;
         e.unexplained = std::min(e.unexplained + elapsed, e.missed > 0.0 ? silent_after_.count() : 0.0);
     } else {
-        if (pass.wall_time > 0.0) facts.seconds = std::clamp(pass.wall_time, shortest_pass_s, longest_pass_s);
+        if (pass.wall_time > 0.0)
+            facts.seconds = std::clamp(pass.wall_time, shortest_pass_s, longest_pass(e, silent_after_, now));
         const bool consecutive = e.baseline && reports <= 1.0;
         const std::optional<double> growth = consecutive ? growth_of(e.last, facts.shape) : std::nullopt;
         // These prove that no pass lies between two reports, even if a relay renumbers them.
