@@ -56,7 +56,7 @@ connector::KubeFleetOptions fleet_options(const AppConfig& config, wire::Era era
 Result<std::shared_ptr<connector::NodeWatch>> node_watch(boost::asio::io_context& io,
                                                          const KubernetesConfig& config,
                                                          const net::KubeAccess& access) {
-    if (!config.watch_nodes) return nullptr;
+    if (!config.watch_nodes && !config.whole_nodes) return nullptr;
     thread_local std::map<std::optional<std::string>, std::weak_ptr<connector::NodeWatch>> watches;
     if (auto running = watches[config.kubeconfig].lock()) return running;
     auto client = net::KubeClient::create(io, access, kube_client_options(config));

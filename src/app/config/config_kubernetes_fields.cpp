@@ -37,9 +37,9 @@ std::vector<AppField> kubernetes_rows() {
         row<&K::unschedulable_grace>(
             "unschedulable_grace_s", {.unit = "s", .minimum = 0, .maximum = day_s},
             "How long a pod may be unable to start before its replica no longer counts."),
-        row<&K::watch_nodes>(
-            "watch_nodes", {},
-            "Replace the replicas on nodes that are cordoned or tainted for removal. Needs a ClusterRole."),
+        row<&K::watch_nodes>("watch_nodes", {},
+                             "Replace the replicas on nodes that are cordoned or tainted for removal. Needs "
+                             "a ClusterRole. Always on with whole_nodes."),
         row<&K::grove_scale_to_zero>("grove_scale_to_zero", {},
                                      "Allow 0 replicas for a component that runs on Grove."),
         row<&K::name_space>("namespace", {.environment = "DYN_PARENT_DGD_K8S_NAMESPACE"},

@@ -31,9 +31,13 @@ void ClusterTable::set_pod(const std::string& key, const std::optional<wire::Pod
         note_change(before, now);
         note_change(pod->node, now);
     }
-    Pod& own = pods_[key] = {pod->uid, pod->node, pod->gpus, !pod->claims.empty(), pod->terminating};
+    Pod& own =
+        pods_[key] = {pod->uid, pod->node, pod->gpus, !pod->claims.empty(), pod->terminating, pod->gone_by};
+    if (pod->obstacle && pod->obstacle->reason == "SchedulingGated")
+        own.gated_since = pod->created_at.value_or(now);
     if (!pod->waits_for_node()) return;
     own.waits_since = pod->created_at.value_or(now);
+    own.lacks_resources = pod->waits_for_resources();
     own.placement = pod->placement;
 }
 

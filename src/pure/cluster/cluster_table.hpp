@@ -27,7 +27,10 @@ public:
         Gpus gpus{};
         bool has_claims = false;
         bool terminating = false;
+        std::optional<TimePoint> gone_by{};
         std::optional<TimePoint> waits_since{};  // the scheduler has found no node
+        bool lacks_resources = false;
+        std::optional<TimePoint> gated_since{};  // it waits for admission, as by Kueue
         std::string placement{};                 // only while it waits
     };
     using Nodes = std::map<std::string, Node, std::less<>>;

@@ -12,7 +12,7 @@
 
 namespace dynaplan::cluster {
 
-// How long a node's notice counts. By then the replacements have started, and a drain would have begun.
+// How long a node's notice counts once nothing is being replaced. By then, a drain would have begun.
 Seconds notice_lifetime(Seconds startup);
 
 struct Disruptions {

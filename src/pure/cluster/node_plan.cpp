@@ -21,7 +21,10 @@ public:
         plan_.workloads.resize(workloads_.size());
         plan_.pods.resize(facts.pods.size());
         plan_.awaited.resize(nodes_.size());
-        for (std::size_t i = 0; i < nodes_.size(); ++i) nodes_[i].free = nodes_[i].room = facts.nodes[i].gpus;
+        for (std::size_t i = 0; i < nodes_.size(); ++i) {
+            nodes_[i].free = nodes_[i].room = facts.nodes[i].gpus;
+            nodes_[i].is_paid_anyway = facts.nodes[i].is_paid_anyway;
+        }
         for (std::size_t i = 0; i < facts.pods.size(); ++i) count(i);
     }
 
@@ -48,6 +51,7 @@ private:
         Gpus free{};  // now
         Gpus room{};  // once the pods that go are gone
         bool has_fixed_pod = false;
+        bool is_paid_anyway = false;
         Seconds oldest{HUGE_VAL};  // when its oldest pod was created
     };
     struct Workload {
@@ -74,6 +78,7 @@ private:
         if (!pod.node) return;
         Node& node = nodes_[*pod.node];
         node.free = node.free - pod.gpus;
+        if (pod.is_stuck) node.room = node.room - pod.gpus;
         if (pod.terminating) return;
         node.pods.push_back(i);
         node.staying = node.staying + pod.gpus;
@@ -118,7 +123,7 @@ private:
 
     // Among equal nodes, all workloads must choose the same one, unless this pod empties either.
     [[nodiscard]] auto rank_of(const Node& node, Gpus going) const {
-        return std::tuple{node.has_fixed_pod, has_last_replica(node), node.staying,
+        return std::tuple{node.is_paid_anyway, node.has_fixed_pod, has_last_replica(node), node.staying,
                           node.staying > going ? -node.oldest : Seconds{0.0}};
     }
 
@@ -237,7 +242,7 @@ private:
         Positions spare;
         for (const std::size_t i : order) {
             find_spare(i, nodes_[i].staying, spare);
-            if (plan_.awaited[i] || gpus_of(spare) < nodes_[i].staying) continue;
+            if (plan_.awaited[i] || nodes_[i].is_paid_anyway || gpus_of(spare) < nodes_[i].staying) continue;
             for (const std::size_t pod : spare) remove(pod);
         }
     }

@@ -20,6 +20,7 @@ struct GpuNode {
     Gpus gpus{};                  // 0 if it takes no new pods, or if its size is unknown
     std::vector<bool> refuses{};  // by placement; it admits those beyond the end
     bool is_settled = false;      // no pod has come or gone lately
+    bool is_paid_anyway = false;  // emptying it saves nothing
 };
 
 struct GpuPod {
@@ -31,8 +32,9 @@ struct GpuPod {
     bool terminating = false;
     std::int64_t turn = usual_turn;  // its workload removes a lower turn first, whatever the node
     std::size_t placement = 0;       // stands for its selectors and tolerations
-    bool is_overdue = false;         // the scheduler has had time to place it
+    bool is_overdue = false;  // the scheduler has had time to place it, and names a resource that it lacks
     TimePoint created_at{};
+    bool is_stuck = false;  // it terminates, but its GPUs may never become free
 };
 
 // Each of its replicas is one pod.

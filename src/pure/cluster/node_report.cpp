@@ -49,6 +49,8 @@ std::pair<std::string_view, std::string> verdict_of(const NodeSurvey& survey, st
         return {"needed",
                 "Stays while " + names_text(models) + (models.size() == 1 ? " needs" : " need") + " it."};
     if (survey.plan().awaited[position]) return {"needed", "Stays for a pod that is about to come."};
+    if (node.entry != nullptr && node.entry->facts.is_reserved)
+        return {"needed", "Reserved, so it is paid for anyway."};
     if (!node.pods.empty())
         return {"emptying", "Can go once " + pluralized(std::ssize(node.pods), "pod") +
                                 (node.pods.size() == 1 ? " has" : " have") + " stopped."};
@@ -135,6 +137,9 @@ std::vector<std::string> node_notes(const NodeSurvey& survey, TimePoint unix_tim
                 .insert(workload.model);
         } else if (survey.knows_cluster() && !workload.pool.empty() && !workload.ask) {
             models["No replica is spare, because it has a choice of pools"].insert(workload.model);
+        } else if (const std::string_view rival = survey.rival_for_quota(w); !rival.empty() && workload.ask) {
+            models["No replica is spare, because " + std::string{rival} + " may need its quota"].insert(
+                workload.model);
         }
     }
     std::vector<std::string> notes;
@@ -142,7 +147,9 @@ std::vector<std::string> node_notes(const NodeSurvey& survey, TimePoint unix_tim
     for (const auto& [text, names] : models) notes.push_back(names_text(names) + ": " + text + '.');
     std::set<std::string_view> staying;
     for (const SurveyedNode& node : survey.nodes()) {
-        if (node.pods.empty() && unix_time - node.entry->changed_at >= usual_wait) staying.insert(node.name);
+        if (node.pods.empty() && !node.entry->facts.is_reserved &&
+            unix_time - node.entry->changed_at >= usual_wait)
+            staying.insert(node.name);
     }
     if (!staying.empty())
         notes.push_back(names_text(staying) + ": Empty for over " + wire::rounded_time(usual_wait) +

@@ -22,6 +22,7 @@ NodeSurvey::NodeSurvey(std::span<const SurveyedWorkload> workloads, ClusterTable
     if (table_ != nullptr) {
         table_->begin_survey();
         for (const auto& [name, entry] : table_->nodes()) nodes_[node_named(name)].entry = &entry;
+        find_rivals_for_quotas();
     }
     for (std::size_t w = 0; w < workloads_.size(); ++w) add_workload(w);
     if (table_ != nullptr) add_other_pods();
@@ -37,7 +38,8 @@ std::size_t NodeSurvey::node_named(std::string name) {
 }
 
 void NodeSurvey::add_pod(GpuPod pod, SurveyedPod named, std::string node, bool has_claims) {
-    pod.is_overdue = named.waits_since && now_ - *named.waits_since >= scheduling_time;
+    pod.is_overdue =
+        named.lacks_resources && named.waits_since && now_ - *named.waits_since >= scheduling_time;
     if (!node.empty()) {
         pod.node = node_named(std::move(node));
         SurveyedNode& own = nodes_[*pod.node];
@@ -46,6 +48,22 @@ void NodeSurvey::add_pod(GpuPod pod, SurveyedPod named, std::string node, bool h
     }
     facts_.pods.push_back(pod);
     pods_.push_back(named);
+}
+
+// Spare replicas count against quotas too, however much room the nodes have.
+void NodeSurvey::find_rivals_for_quotas() {
+    for (const SurveyedWorkload& workload : workloads_) {
+        if (workload.is_refused && workload.cluster.empty())
+            refused_.emplace(workload.name_space, workload.model);
+    }
+    for (const auto& [key, pod] : table_->pods()) {
+        if (pod.gated_since && now_ - *pod.gated_since >= scheduling_time) gated_ = key;
+    }
+}
+
+std::string_view NodeSurvey::rival_for_quota(std::size_t w) const {
+    const auto refused = refused_.find(workloads_[w].name_space);
+    return refused != refused_.end() ? refused->second : gated_;
 }
 
 void NodeSurvey::add_workload(std::size_t w) {
@@ -76,8 +94,10 @@ void NodeSurvey::add_workload(std::size_t w) {
                  .terminating = pod->terminating,
                  .turn = turn_of(*pod, workload.choice, is_urgent),
                  .placement = pod->node.empty() ? position_of(*pod) : 0,
-                 .created_at = pod->created_at.value_or(TimePoint{})},
-                {workload.model, pod->name, GpuUse::model, waits ? pod->created_at : std::nullopt},
+                 .created_at = pod->created_at.value_or(TimePoint{}),
+                 .is_stuck = wire::is_stuck_terminating(pod->gone_by, now_)},
+                {workload.model, pod->name, GpuUse::model, waits ? pod->created_at : std::nullopt,
+                 pod->waits_for_resources()},
                 workload.cluster.empty() || pod->node.empty()
                     ? pod->node
                     : pod->node + " of " + std::string{workload.cluster},
@@ -91,7 +111,7 @@ void NodeSurvey::add_workload(std::size_t w) {
          .wanted = ask.wanted,
          .each = follows ? workload.each : Gpus{0},
          .placement = workload.pods.empty() ? SIZE_MAX : position_of(workload.pods.back()),
-         .keeps_spare = follows && workload.choice == PodChoice::by_cost});
+         .keeps_spare = follows && workload.choice == PodChoice::by_cost && rival_for_quota(w).empty()});
 }
 
 // Another workload's pod without a node counts once the scheduler has found none.
@@ -109,9 +129,10 @@ void NodeSurvey::add_other_pods() {
                  .node = {},
                  .gpus = pod.gpus,
                  .terminating = pod.terminating,
-                 .placement = pod.waits_since ? table_->position_of(pod.placement) : 0},
-                {name.substr(0, name.find('/')), name, GpuUse::other, pod.waits_since}, pod.node,
-                pod.has_claims && pod.gpus == Gpus{0});
+                 .placement = pod.waits_since ? table_->position_of(pod.placement) : 0,
+                 .is_stuck = wire::is_stuck_terminating(pod.gone_by, now_)},
+                {name.substr(0, name.find('/')), name, GpuUse::other, pod.waits_since, pod.lacks_resources},
+                pod.node, pod.has_claims && pod.gpus == Gpus{0});
     }
     table_->match_placements();
 }
@@ -121,7 +142,7 @@ void NodeSurvey::describe_nodes() {
         GpuNode& facts = facts_.nodes.emplace_back();
         if (node.has_whole_gpus() && !node.entry->facts.is_cordoned)
             facts = {node.entry->facts.allocatable, node.entry->refuses,
-                     now_ - node.entry->changed_at >= scheduling_time};
+                     now_ - node.entry->changed_at >= scheduling_time, node.entry->facts.is_reserved};
         for (const std::size_t i :
              node.has_whole_gpus() ? std::span<const std::size_t>{} : std::span{node.pods}) {
             const std::optional<std::size_t> w = facts_.pods[i].workload;

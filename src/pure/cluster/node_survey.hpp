@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -28,6 +29,8 @@ struct SurveyedWorkload {
     Replicas desired{};
     Gpus each{};
     const wire::NodeNotices* notices = nullptr;
+    std::string_view name_space{};
+    bool is_refused = false;  // its pods cannot be created, as under a full quota
 
     std::string_view model{};
     std::string_view cluster{};    // empty for that of the table
@@ -48,6 +51,7 @@ struct SurveyedPod {
     std::string_view name;
     GpuUse use = GpuUse::model;
     std::optional<TimePoint> waits_since{};
+    bool lacks_resources = false;
 };
 
 struct SurveyedNode {
@@ -73,6 +77,8 @@ public:
     // Empty if it is unknown which pods go.
     [[nodiscard]] std::vector<std::string> removals_of(std::size_t) const;
     [[nodiscard]] bool has_whole_gpus(std::size_t) const;
+    // A model or a pod that may lack the quota of this workload's spare replicas. Empty if there is none.
+    [[nodiscard]] std::string_view rival_for_quota(std::size_t) const;
 
     [[nodiscard]] std::span<const SurveyedWorkload> workloads() const { return workloads_; }
     [[nodiscard]] bool knows_cluster() const { return table_ != nullptr; }
@@ -85,6 +91,7 @@ public:
 private:
     [[nodiscard]] std::size_t node_named(std::string name);
     void add_pod(GpuPod, SurveyedPod, std::string node, bool has_claims);
+    void find_rivals_for_quotas();
     void add_workload(std::size_t);
     void add_other_pods();
     void describe_nodes();
@@ -96,7 +103,9 @@ private:
     std::unordered_map<std::string, std::size_t> positions_;  // of nodes
     std::vector<SurveyedNode> nodes_;
     std::vector<SurveyedPod> pods_;
-    std::vector<bool> has_whole_gpus_;  // by workload
+    std::vector<bool> has_whole_gpus_;                      // by workload
+    std::map<std::string_view, std::string_view> refused_;  // a model, by namespace
+    std::string_view gated_;  // a pod that waits for admission; a queue's quota can span namespaces
     NodeFacts facts_;
     NodePlan plan_;
 };

@@ -31,6 +31,7 @@ PodChoice choice_among(const wire::GraphPool& pool, std::span<const wire::Pod> p
         if (pod.owners.empty() || !pod.owners.front().starts_with("ReplicaSet/"))
             return PodChoice::other_controller;
         if (has_cost_of_others(pod) && !is_protected(pod)) return PodChoice::other_costs;
+        if (pod.must_spread) return PodChoice::spread;
         replica_sets.insert(pod.owners.front());
     }
     return replica_sets.size() > 1 ? PodChoice::updating : PodChoice::by_cost;
@@ -41,6 +42,7 @@ std::string_view loss_of(PodChoice choice) {
         case PodChoice::by_index: return "its workload removes the pod with the highest index";
         case PodChoice::other_costs:
             return "somebody else sets controller.kubernetes.io/pod-deletion-cost on its pods";
+        case PodChoice::spread: return "its pods have a strict topology spread constraint";
         case PodChoice::other_controller: return "its controller ignores deletion costs";
         case PodChoice::forbidden: return "the Role does not allow patch on pods";
         case PodChoice::turned_off: return "kubernetes.pod_deletion_cost is false";

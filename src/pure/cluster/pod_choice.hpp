@@ -16,6 +16,7 @@ enum class PodChoice : std::uint8_t {
     // With the rest, the next pod to go is unknown.
     updating,
     other_costs,
+    spread,  // costs would override the ReplicaSet, which takes pods from the nodes that have most
     other_controller,
     forbidden,
     turned_off,

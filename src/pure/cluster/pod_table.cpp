@@ -87,6 +87,7 @@ void PodTable::join_replicas(const wire::GraphPool& pool, bool fixed_size) {
             replica.ready && pod.serves.value_or(pod.ready) && (!pod.terminating || has_indexed_pods(pool));
         replica.terminating = replica.terminating || pod.terminating;
         if (pod.node.empty()) continue;
+        replica.gone_by = std::max(replica.gone_by, pod.gone_by.value_or(TimePoint::max()));
         ++replica.placed_pods;
         replica.placed_gpus = replica.placed_gpus + gpus;
     }
@@ -131,14 +132,16 @@ Holding PodTable::holding(Gpus each) const {
     return holding;
 }
 
-PodTable::Division PodTable::divide(Replicas expected, Replicas serving, Gpus each) const {
+PodTable::Division PodTable::divide(Replicas expected, Replicas serving, Gpus each,
+                                    TimePoint unix_time) const {
     Division division{std::max(Replicas{0}, expected - Replicas{std::ssize(replicas_)}) * each};
     Replicas place{0};
     for (const Replica& replica : replicas_) {
         place = place + Replicas{1};
         if (place <= expected) {
             division.expected_gpus = division.expected_gpus + replica.needed(each);
-        } else if (place > serving && replica.placed_pods > 0) {
+        } else if (place > serving && replica.placed_pods > 0 &&
+                   !wire::is_stuck_terminating(replica.gone_by, unix_time)) {
             division.surplus = division.surplus + Replicas{1};
             division.surplus_gpus = division.surplus_gpus + replica.held(each);
         }

@@ -55,10 +55,10 @@ public:
     [[nodiscard]] Holding holding(Gpus each) const;
     struct Division {
         Gpus expected_gpus{};
-        Replicas surplus{};  // that have a node, beyond the expected and the serving ones
+        Replicas surplus{};  // that have a node and are not stuck, beyond the expected and the serving ones
         Gpus surplus_gpus{};
     };
-    [[nodiscard]] Division divide(Replicas expected, Replicas serving, Gpus each) const;
+    [[nodiscard]] Division divide(Replicas expected, Replicas serving, Gpus each, TimePoint unix_time) const;
 
 private:
     struct Replica {
@@ -70,6 +70,7 @@ private:
         bool sized = false;  // its pods name GPUs
         bool ready = true;
         bool terminating = false;
+        TimePoint gone_by{};  // of the last of its pods that have a node; never if one does not terminate
 
         [[nodiscard]] Gpus held(Gpus each) const;
         [[nodiscard]] Gpus needed(Gpus each) const;

@@ -69,14 +69,15 @@ InventoryRead PoolInventory::update(Sources sources) {
         read.ready =
             has_ready_count(sources.graph, pool) ? std::optional{Replicas{pool.serving}} : std::nullopt;
         read.rolling = is_rolling(sources.graph, pool);
-        add_gpus(pool, read);
+        add_gpus(pool, sources.unix_time, read);
         add_obstacles(pool, sources, read);
         add_warnings(pool, sources.now);
+        if (table_) warn_of_stuck_pods(pool, *table_, sources.unix_time);
     } else {
         wire::GraphPool gone = last_found_.value_or(wire::GraphPool{});
         gone.replicas = gone.serving = gone.terminating = 0;
         read_pods(gone, sources);
-        add_gpus(gone, read);
+        add_gpus(gone, sources.unix_time, read);
         // Beside other pools, it counts as out of stock, so that they stand in.
         if (!sources.role_found) expected_ = Replicas{0};
         read.missing = !sources.role_found;
@@ -108,11 +109,11 @@ void PoolInventory::read_gpu_types() {
     }
 }
 
-void PoolInventory::add_gpus(const wire::GraphPool& pool, InventoryRead& read) const {
+void PoolInventory::add_gpus(const wire::GraphPool& pool, TimePoint unix_time, InventoryRead& read) const {
     read.terminating = Replicas{pool.terminating};
     if (!table_ || !table_->knows_replicas()) return;
     const Replicas expected{pool.replicas};
-    const PodTable::Division division = table_->divide(expected, Replicas{pool.serving}, each());
+    const PodTable::Division division = table_->divide(expected, Replicas{pool.serving}, each(), unix_time);
     read.terminating = division.surplus;
     if (division.expected_gpus != expected * each()) read.expected_gpus = division.expected_gpus;
     if (division.surplus_gpus != division.surplus * each()) read.terminating_gpus = division.surplus_gpus;
@@ -130,8 +131,12 @@ void PoolInventory::add_obstacles(const wire::GraphPool& pool, const Sources& so
                                                   shown(*obstacle) + "); fix it, or roll it back"});
     }
 
-    const Disruptions disruptions =
-        find_disruptions(pool, read.rolling, pods, sources.nodes, sources.oldest_notice);
+    // A drain may wait for the replacements, so notices age only from the time that those are ready.
+    if (const TimePoint oldest = sources.unix_time - sources.notice_lifetime; replacing_at_ <= oldest)
+        oldest_notice_ = oldest;
+    const Disruptions disruptions = find_disruptions(pool, read.rolling, pods, sources.nodes, oldest_notice_);
+    if (disruptions.replicas > Replicas{0} && pool.serving_known && pool.serving < pool.replicas)
+        replacing_at_ = sources.unix_time;
     read.disrupted = disruptions.replicas;
     if (disruptions.cause) obstacles_.push_back(*disruptions.cause);
     expired_notices_ = disruptions.expired;
@@ -178,6 +183,21 @@ void PoolInventory::warn_of_probes(const wire::GraphPool& pool, const PodTable& 
                                  " is not Ready, but runs requests, so it counts as serving; if its "
                                  "readiness probe fails under load, raise the probe's timeoutSeconds"});
     }
+}
+
+void PoolInventory::warn_of_stuck_pods(const wire::GraphPool& pool, const PodTable& table,
+                                       TimePoint unix_time) {
+    const auto is_stuck = [&](const wire::Pod& pod) {
+        return wire::is_stuck_terminating(pod.gone_by, unix_time);
+    };
+    const auto first = std::ranges::find_if(table.pods(), is_stuck);
+    if (first == table.pods().end()) return;
+    warnings_.push_back(
+        {"PodsStuckTerminating", pool.name + " has " +
+                                     pluralized(std::ranges::count_if(table.pods(), is_stuck), "pod") +
+                                     " terminating past the grace period, such as " + first->name +
+                                     (first->node.empty() ? "" : " on node " + first->node) +
+                                     "; check the node and the pod's finalizers"});
 }
 
 void PoolInventory::warn_of_pods(const wire::GraphPool& pool, const PodTable& table) {

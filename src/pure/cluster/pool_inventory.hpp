@@ -34,7 +34,8 @@ public:
         std::optional<std::vector<wire::Pod>> selected;  // by its selector; empty: they cannot be read
         const wire::ResourceClaims& claims;
         const wire::NodeNotices& nodes;
-        TimePoint oldest_notice{};  // that still counts
+        Seconds notice_lifetime{0.0};
+        TimePoint unix_time{};
         TimePoint now{};
     };
 
@@ -63,10 +64,11 @@ private:
     void read_pods(const wire::GraphPool&, Sources&);
     [[nodiscard]] wire::GraphPool counted_by_pods(wire::GraphPool) const;
     void read_gpu_types();
-    void add_gpus(const wire::GraphPool&, InventoryRead&) const;
+    void add_gpus(const wire::GraphPool&, TimePoint unix_time, InventoryRead&) const;
     void add_obstacles(const wire::GraphPool&, const Sources&, InventoryRead&);
     void add_warnings(const wire::GraphPool&, TimePoint now);
     void warn_of_pods(const wire::GraphPool&, const PodTable&);
+    void warn_of_stuck_pods(const wire::GraphPool&, const PodTable&, TimePoint unix_time);
     void warn_of_probes(const wire::GraphPool&, const PodTable&, TimePoint now);
 
     Options options_;
@@ -84,6 +86,8 @@ private:
     std::vector<wire::Obstacle> obstacles_;
     std::vector<wire::Obstacle> warnings_;
     Replicas expired_notices_{0};
+    TimePoint oldest_notice_{};              // that still counts
+    std::optional<TimePoint> replacing_at_;  // when a replica with a notice last lacked its replacement
 };
 
 }  // namespace dynaplan::cluster

@@ -102,7 +102,8 @@ void ModelPlanner::read_cluster() {
                            has_seen_workload_ ? pods_with_engine_states() : std::vector<wire::Pod>{},
                            {},
                            world_.nodes,
-                           now - cluster::notice_lifetime(startup),
+                           cluster::notice_lifetime(startup),
+                           now,
                            now});
     const std::optional<cluster::PodTable>& table = inventory_.table();
     own_.take({{Role::decode, "", table ? std::optional{table->pods()} : std::nullopt}});

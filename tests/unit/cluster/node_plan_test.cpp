@@ -199,4 +199,13 @@ TEST_CASE("node plan: in any cluster, needed replicas stay and spare ones keep n
     }
 }
 
+TEST_CASE("node plan: an order waits for a terminating pod, unless that is stuck") {
+    NodeFacts facts = cluster_of({"aaxxxxxx"}, true);
+    facts.workloads[0].wanted = Replicas{3};
+    facts.pods.back().terminating = true;
+    CHECK(plan_nodes(facts).workloads[0].terms.room == Replicas{2});
+    facts.pods.back().is_stuck = true;
+    CHECK_FALSE(plan_nodes(facts).workloads[0].terms.room);
+}
+
 }  // namespace dynaplan::cluster::node_plan_test

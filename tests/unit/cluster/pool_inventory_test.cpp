@@ -26,7 +26,7 @@ struct InventoryRig {
     InventoryRead read() {
         return inventory.update({graph, found ? &pool : nullptr, found,
                                  listed ? std::optional{parsed()} : std::nullopt, claims, nodes,
-                                 now - Seconds{60.0}, now});
+                                 Seconds{60.0}, now, now});
     }
     std::int64_t held() {
         read();
@@ -139,6 +139,39 @@ TEST_CASE("pod table: pods that wait to be replaced do not count twice") {
     CHECK(rig.read().terminating == Replicas{0});
     rig.pool.replicas = 1;
     CHECK(rig.read().terminating == Replicas{3});
+}
+
+TEST_CASE("pod table: a pod that terminates past its grace period is named, and holds no budget") {
+    InventoryRig rig;
+    rig.pods[0]["metadata"]["deletionTimestamp"] = "1970-01-01T00:16:40Z";
+    rig.pool.replicas = rig.pool.serving = 3;
+    rig.now += Seconds{30.0};
+    CHECK(rig.read().terminating == Replicas{1});
+    CHECK(rig.warnings().empty());
+    rig.now += Seconds{60.0};
+    CHECK(rig.read().terminating == Replicas{0});
+    CHECK(rig.held() == 4);
+    CHECK(
+        rig.warnings().find("1 pod terminating past the grace period, such as chat-5d8f-a on node node-a") !=
+        std::string::npos);
+}
+
+TEST_CASE(
+    "pod table: a notice lasts until its replacement has been ready for a lifetime, and does not return") {
+    InventoryRig rig;
+    const auto disrupted_after = [&rig](double seconds, std::int64_t serving, std::int64_t replicas) {
+        rig.now += Seconds{seconds};
+        rig.pool.serving = rig.pool.updated = serving;
+        rig.pool.replicas = replicas;
+        return rig.read().disrupted.count();
+    };
+    rig.nodes["node-a"].push_back({.text = "is cordoned", .since = rig.now});
+    CHECK(disrupted_after(1.0, 4, 4) == 1);
+    for (int step = 0; step < 20; ++step) CHECK(disrupted_after(10.0, 4, 5) == 1);
+    rig.pods.push_back(wire::deployment_pod("chat", "e"));
+    CHECK(disrupted_after(50.0, 5, 5) == 1);
+    CHECK(disrupted_after(20.0, 5, 5) == 0);
+    CHECK(disrupted_after(10.0, 5, 6) == 0);
 }
 
 TEST_CASE("pod table: the pods of other workloads are named, and not counted") {

@@ -248,7 +248,7 @@ std::optional<InventoryRead> KubeFleet::inventory_of(Part& part) {
     auto pods = pods_of(part);
     InventoryRead read = part.inventory.update(
         {*last_, pool, role_found, std::move(pods), claims_ ? claims_->claims() : no_claims,
-         *options_.pods.nodes, wall_time() - cluster::notice_lifetime(options_.pods.startup()), uptime()});
+         *options_.pods.nodes, cluster::notice_lifetime(options_.pods.startup()), wall_time(), uptime()});
     if (pool != nullptr) {
         // A planner that waits for a ready graph also waits for surplus pods to go.
         if (!named && !options_.grow_when_not_ready)

@@ -38,7 +38,9 @@ std::vector<cluster::SurveyedWorkload> KubeFleet::workloads() const {
                        .has_groups = pool != nullptr && pool->nodes > 1,
                        .desired = part.inventory.expected(),
                        .each = part.inventory.cost().gpus.value_or(Gpus{0}),
-                       .notices = options_.pods.nodes.get()});
+                       .notices = options_.pods.nodes.get(),
+                       .name_space = options_.graph.name_space,
+                       .is_refused = pool != nullptr && pool->creation_failure});
     }
     return all;
 }

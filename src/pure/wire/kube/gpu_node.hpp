@@ -17,7 +17,8 @@ struct GpuNode {
     Gpus allocatable{};  // of those
     std::string gpu_type;
     bool is_cordoned = false;
-    std::string traits;  // its labels, taints and GPU resources, for Placement
+    bool is_reserved = false;  // it is paid for even when it is gone
+    std::string traits;        // its labels, taints and GPU resources, for Placement
 
     [[nodiscard]] bool has_whole_gpus() const { return capacity == gpus; }
     bool operator==(const GpuNode&) const = default;

@@ -272,10 +272,14 @@ std::optional<Pod> parse_pod(std::string_view text, const AcceleratorNames& acce
     pod.node = pod_text(item["spec"]["nodeName"]);
     if (pod.node.empty() && phase == "Running") pod.node = "(unnamed)";  // only a pod with a node can run
     pod.address = pod_text(item["status"]["podIP"]);
-    pod.terminating = !pod_text(item["metadata"]["deletionTimestamp"]).empty();
+    const std::string deletion = pod_text(item["metadata"]["deletionTimestamp"]);
+    pod.terminating = !deletion.empty();
+    pod.gone_by = read_date_time(deletion);
     pod.is_pending = phase == "Pending";
     pod.created_at = read_date_time(pod_text(item["metadata"]["creationTimestamp"]));
     pod.placement = placement_of(item["spec"], accelerators);
+    for (const PodValue& constraint : pod_items(item["spec"]["topologySpreadConstraints"]))
+        pod.must_spread = pod.must_spread || pod_text(constraint["whenUnsatisfiable"]) == "DoNotSchedule";
     pod.group_size =
         parse_exact<std::uint32_t>(pod_text(annotations["leaderworkerset.sigs.k8s.io/size"])).value_or(0);
     pod.deletion_cost = optional_pod_text(annotations[deletion_cost_key]);

@@ -37,6 +37,7 @@ struct Pod {
     bool leads_group = true;
     bool ready = false;
     bool terminating = false;
+    std::optional<TimePoint> gone_by;     // Unix time at which the grace period of a terminating pod ends
     bool is_pending = false;              // its phase
     std::optional<TimePoint> created_at;  // Unix time
     bool probed = false;                  // a container has a readiness or startup probe
@@ -51,7 +52,8 @@ struct Pod {
     bool gpus_shared = false;         // a table has counted one of them for another pod
     std::string gpu_type;             // that it selects or claims (wire/kube/gpu_type.hpp)
 
-    std::string placement;  // what it asks of a node (wire/kube/gpu_node.hpp)
+    std::string placement;     // what it asks of a node (wire/kube/gpu_node.hpp)
+    bool must_spread = false;  // a topology spread constraint is strict
 
     std::string address;
     std::map<std::string, std::int64_t> ports;  // TCP only, by name, or by number if they have none
@@ -67,8 +69,21 @@ struct Pod {
     [[nodiscard]] bool waits_for_node() const {
         return node.empty() && obstacle && obstacle->reason == "Unschedulable";
     }
+    // The scheduler says that a node lacks something which other pods hold. It gives the same reason for a
+    // missing volume.
+    [[nodiscard]] bool waits_for_resources() const {
+        return waits_for_node() && (obstacle->message.find("Insufficient ") != std::string::npos ||
+                                    obstacle->message.find("Too many pods") != std::string::npos);
+    }
     bool operator==(const Pod&) const = default;
 };
+
+// Whether a pod still terminates well after its grace period, as on a dead node. Nothing waits for such a
+// pod.
+[[nodiscard]] inline bool is_stuck_terminating(std::optional<TimePoint> gone_by, TimePoint unix_time) {
+    constexpr Seconds cleanup_time{60.0};  // the kubelet needs some of it, and clocks differ
+    return gone_by && *gone_by < unix_time - cleanup_time;
+}
 
 // Empty if the text is no object, or the pod has ended.
 std::optional<Pod> parse_pod(std::string_view text, const AcceleratorNames& = {});
