@@ -75,7 +75,7 @@ TEST_CASE("default preset: traffic that cannot be read takes nothing away that i
     }
 }
 
-TEST_CASE("default preset: decisions that nobody acknowledges time out, and the planner goes on") {
+TEST_CASE("default preset: the planner follows the load although nobody acknowledges its decisions") {
     for (const std::uint64_t seed : seeds) {
         Setup s = steady(Mode::disagg, 6.0, 2);
         s.fleet.acknowledge.when = Acknowledge::When::never;
@@ -84,7 +84,7 @@ TEST_CASE("default preset: decisions that nobody acknowledges time out, and the 
         const Run r = run(s, seed);
         INFO("seed " << seed << r.story());
         CHECK(r.violations.empty());
-        CHECK(r.timeouts >= 1);
+        CHECK(r.last.attainment > 0.99);
         CHECK(r.decisions.size() >= 2);
         CHECK(r.target.decode > Replicas{2});
     }
