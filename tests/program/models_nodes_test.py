@@ -336,6 +336,15 @@ class Spare(NodesCase):
         self.wait_equal(lambda: "" in code.nodes(), False)
         self.assertGreaterEqual(min(self.counts(chat)), 1)
 
+    def test_a_pin_does_not_wait_for_the_gpus_of_spare_replicas(self) -> None:
+        self.add_nodes("n1")
+        chat, code = self.add_model("chat", "n1 n1 n1"), self.add_model("code", "n1", namespace="b")
+        chat.serving.lingers = True
+        self.start(chat, code)
+        self.wait_spare(chat, 2)
+        code.annotate(pause="replicas=2")
+        self.wait_equal(lambda: code.replicas, 2)
+
     def test_the_replicas_that_a_load_needs_are_not_spare(self) -> None:
         self.add_nodes("n1")
         chat = self.add_model("chat", "n1 n1 n1 n1", rate=40)  # one engine serves about 25

@@ -107,6 +107,8 @@ NodePlanner::Workloads NodePlanner::workloads() const {
             if (!planner.config().advisory) workload.ask = planner.node_asks()[workload.role];
             // Others scale it, so nothing is lost.
             if (planner.config().advisory) workload.choice = cluster::PodChoice::updating;
+            // Without a size, its orders do not wait for GPUs.
+            if (deployment->service().pinned[workload.role]) workload.each = Gpus{0};
             all.list.push_back(workload);
             all.owners.push_back(deployment.get());
         }

@@ -27,14 +27,13 @@ PerRole<OnNodes> Pipeline::follow_nodes(const PerRole<Facts>& facts, const PerRo
         const Replicas most = std::min({decided + Replicas{static_cast<std::int64_t>(more)}, workload.most,
                                         facts[role].maximum(config_).value_or(Replicas{INT64_MAX})});
         const Facts& own = facts[role];
-        const bool is_pinned = own.maximum(config_) == config_.minimum(role);
         const NodeChoice choice{.desired = own.tick.desired(),
                                 .decided = decided,
                                 .needed = safe[role].change ? decided : needed[role],
                                 .most = most,
                                 .is_held = own.tick.restraint.shrink_blocked || own.demand.unheard_since,
                                 .misses = own.breach || own.demand.overloaded || own.growth.symptom,
-                                .at_once = is_pinned || safe[role].change ? decided : Replicas{1}};
+                                .at_once = safe[role].change ? decided : Replicas{1}};
         const OnNodes out = state(role).spare.run(choice, in.nodes[role], in.now);
         if (out.changed && out.changed->replicas > decided) use(role, out.changed->replicas - decided);
         return out;
