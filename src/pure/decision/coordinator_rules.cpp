@@ -72,13 +72,14 @@ bool Coordinator::differs(const ScaleTo& scale) const {
     const auto changes = [](const std::optional<Replicas>& target, const std::optional<Replicas>& observed) {
         return target && observed && target != observed;
     };
-    if (!open() &&
+    const bool may_repeat = !open() || scale.cancels;
+    if (may_repeat &&
         (changes(scale.prefill, scale.observed.prefill) || changes(scale.decode, scale.observed.decode)))
         return true;
     const auto moves = [&](const PoolCount& pool) {
         return changes(pool.replicas, count_of(scale.observed_pools, pool.name));
     };
-    if (!open() && std::ranges::any_of(scale.pools, moves)) return true;
+    if (may_repeat && std::ranges::any_of(scale.pools, moves)) return true;
     if (newest ? !std::ranges::is_permutation(scale.pools, newest->pools) : !scale.pools.empty()) return true;
     return (scale.prefill && scale.prefill != known_.prefill) ||
            (scale.decode && scale.decode != known_.decode);

@@ -148,6 +148,14 @@ TEST_CASE("decisions: a proposal that cancels what already stands is unchanged")
     CHECK(f.propose(1, want(1, {}, 4, true)) == Lines{"refused 1 unchanged"});
 }
 
+TEST_CASE("decisions: an open decision is repeated for a fleet that has left its counts") {
+    Started f;
+    (void)f.propose(0, want(0, {}, 4));
+    ScaleTo again = want(1, {}, 4, true);
+    again.observed.decode = Replicas{2};
+    CHECK(f.propose(1, again).back() == "published 1 as 1");
+}
+
 TEST_CASE("decisions: the listing keeps the last hundred and more, and pages through them") {
     Started f;
     const auto count = static_cast<int>(Coordinator::records_kept) + 20;
