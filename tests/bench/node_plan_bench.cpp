@@ -20,7 +20,7 @@ int run() {
     cluster::ClusterTable table;
     for (std::size_t i = 0; i < nodes; ++i)
         table.set_node("node-" + std::to_string(i),
-                       wire::GpuNode{Gpus{8}, Gpus{8}, Gpus{8}, "H100", false, "{}"}, {});
+                       wire::GpuNode{Gpus{8}, Gpus{8}, Gpus{8}, "H100", false, false, "{}"}, {});
     std::vector<std::vector<wire::Pod>> pods(models);
     for (std::size_t i = 0; i < 8 * nodes + 50; ++i) {
         wire::Pod pod;
