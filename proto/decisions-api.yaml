@@ -117,8 +117,25 @@ paths:
       summary: Mark a decision as failed
       description: |
         Expected counts fall back to those that are ready, and the same target may be proposed again under a new id.
-        Idempotent.
+        From the second failure in a row on, the next decision waits for 5 s, then 10 s, and then 20 s.
+        Idempotent. The body counts only while the decision is open.
       security: [{}, {token: []}]
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                reason: {type: string, nullable: true, description: The model's condition shows its first 300 bytes.}
+                prefill: {type: integer, nullable: true, minimum: 0, maximum: 1000000, description: Like decode.}
+                decode:
+                  type: integer
+                  nullable: true
+                  minimum: 0
+                  maximum: 1000000
+                  description: The count that was set instead, like `expected` in an inventory. Not with pools.
       responses: *settled
   /v1/inventory:
     put:

@@ -58,6 +58,23 @@ class OneQuestion(LiveCase):
             self.assertEqual(done.wait(), 0)
             self.assertEqual(json.loads(done.out.text)["state"], state)
 
+    def test_failures_keep_their_reason_and_count_and_are_spaced_out(self) -> None:
+        planner = self.planner()
+        planner.decision(0)
+        for body, said in (({"reasons": "x"}, "'reasons' is not a role"), ({"decode": -1}, "fail.decode: expected a count"),
+                           ({"reason": 3}, "fail.reason: expected a string")):
+            code, answer = planner.call("POST", "/v1/decisions/0/fail", body)
+            self.assertEqual(code, 400)
+            self.assertIn(said, json.dumps(answer))
+        for number in (0, 1):
+            self.assertEqual(planner.decision(number)["state"], "published")
+            words = ("fail", str(number), "--url", planner.url, "--reason", "the quota allows 1", "--decode", "1")
+            self.assertEqual(self.decisions(*words).wait(), 0)
+        state = planner.answer_when("/v1/state", lambda s: any(h["reason"] == "fleet_not_ready" for h in s["holds"]))
+        self.assertEqual(state["decision"]["decision_id"], 1)
+        self.assertIn("the quota allows 1", json.dumps(state))
+        self.assertEqual(planner.decision(2)["state"], "published")
+
     def test_an_unknown_or_future_id_is_refused_with_the_planners_message(self) -> None:
         planner = self.planner(NOWHERE)
         for words, said in ((("complete", "77"), "decision 77 was never published"), (("fail", "77"), "never published"),

@@ -49,7 +49,7 @@ std::optional<TimePoint> ConditionWatch::short_since(Role role) {
     return shortage.since;
 }
 
-std::optional<explain::UnappliedOrders> ConditionWatch::unapplied(const FleetView& fleet) const {
+std::optional<explain::UnappliedOrders> ConditionWatch::unapplied() const {
     constexpr Seconds retried_within{90.0};  // by a planner that still wants the change
     const decision::DecisionRecord* newest = service_.coordinator().current();
     if (newest == nullptr || !newest->published_wall_ms || service_.planner().config().advisory)
@@ -61,7 +61,7 @@ std::optional<explain::UnappliedOrders> ConditionWatch::unapplied(const FleetVie
     };
     explain::UnappliedOrders orders{"", published(*newest)};
     orders.is_open = service_.coordinator().open() != nullptr;
-    orders.refusal = fleet.failure;
+    orders.refusal = service_.failures.reason();
     const std::vector<decision::DecisionRecord>& records = service_.coordinator().records();
     for (auto record = records.rbegin(); record != records.rend(); ++record) {
         if (&*record > newest) continue;
@@ -134,7 +134,7 @@ explain::Conditions ConditionWatch::look(explain::Conditions found, bool shares_
                               .now = service_.now(),
                               .report = service_.diagnostics() ? &*service_.diagnostics() : nullptr,
                               .holds = service_.holds(),
-                              .unapplied = unapplied(fleet),
+                              .unapplied = unapplied(),
                               .startup = planner.planned_startup().value_or(planner.config().startup_time),
                               .is_pinned = service_.pinned.prefill || service_.pinned.decode,
                               .sees_pods = fleet.sees_pods,

@@ -25,7 +25,7 @@ private:
         bool has_heard = false;          // since the role last had no replicas
     };
     [[nodiscard]] std::optional<TimePoint> silent_since(Role, const std::vector<Hold>&);
-    [[nodiscard]] std::optional<explain::UnappliedOrders> unapplied(const FleetView&) const;
+    [[nodiscard]] std::optional<explain::UnappliedOrders> unapplied() const;
     [[nodiscard]] std::optional<TimePoint> short_since(Role);
     void add_sources(explain::ModelFacts&) const;
     [[nodiscard]] Seconds unix_offset() const;

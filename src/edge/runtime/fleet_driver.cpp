@@ -34,21 +34,17 @@ port::FleetTargets FleetDriver::targets_of(std::optional<Replicas> prefill, std:
     return targets;
 }
 
-std::optional<port::FleetRefusal> FleetDriver::refusal_of(const port::FleetTargets& targets) const {
-    if (service_.now() < refuse_until_) return port::FleetRefusal{true, last_failure_};
-    return fleet_.refusal(targets);
-}
-
 std::string FleetDriver::refusal() const {
+    if (service_.failures.holds(service_.now())) return last_failure();
     if (refusal_.empty()) return {};
-    const auto refused = refusal_of(refused_targets_);
+    const auto refused = fleet_.refusal(refused_targets_);
     return refused ? refused->text : "";
 }
 
 std::optional<decision::CommitResult> FleetDriver::admit(const decision::Transaction& transaction) {
     // The counts of pools are never a reason to refuse.
     const port::FleetTargets targets = targets_of(transaction.prefill, transaction.decode, {});
-    const auto refused = refusal_of(targets);
+    const auto refused = fleet_.refusal(targets);
     if (!refused) {
         refusal_.clear();
         admitted_ = {transaction.current, observed_};
@@ -72,7 +68,7 @@ void FleetDriver::observe(const InventoryRead& read) {
     part->replicas = read.expected;
     if (read.gpus) part->cost.gpus = read.gpus;
     if (read.watts) part->cost.watts = read.watts;
-    refusal_ = refusal();
+    if (!refusal_.empty()) refusal_ = refusal();
     reconcile();
 }
 
@@ -215,11 +211,9 @@ void FleetDriver::apply(const decision::DecisionRecord& record) {
 
 void FleetDriver::finish(DecisionId id, const port::FleetOutcome& outcome) {
     if (outcome.kind == Kind::failed) {
-        refuse_until_ = service_.now() + backoff_;
-        backoff_ = std::clamp(backoff_ * 2.0, backoff_first, backoff_max);
-        last_failure_ = outcome.text;
+        service_.failures.failed(id, outcome.text, service_.now());
     } else {
-        backoff_ = Seconds{0.0};
+        service_.failures.end();
     }
     const bool applied = outcome.kind == Kind::applied || outcome.kind == Kind::unchanged;
     last_outcome_ =

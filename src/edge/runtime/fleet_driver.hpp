@@ -22,10 +22,6 @@ class FleetDriver {
 public:
     using Log = std::function<void(bool warning, const std::string& line)>;
 
-    // After the second failure in a row, new decisions are refused for a time that doubles.
-    static constexpr Seconds backoff_first{5.0};
-    static constexpr Seconds backoff_max{60.0};
-
     // Neither the service nor the fleet may call back after the driver is destroyed.
     FleetDriver(Service&, port::Fleet&, Log);
 
@@ -40,7 +36,7 @@ public:
 
     // Why the last proposal was refused, while that reason lasts.
     [[nodiscard]] std::string refusal() const;
-    [[nodiscard]] const std::string& last_failure() const { return last_failure_; }
+    [[nodiscard]] const std::string& last_failure() const { return service_.failures.reason(); }
     [[nodiscard]] const std::string& last_outcome() const { return last_outcome_; }
 
 private:
@@ -56,7 +52,6 @@ private:
     [[nodiscard]] bool active() const;
     [[nodiscard]] port::FleetTargets targets_of(std::optional<Replicas> prefill,
                                                 std::optional<Replicas> decode, const PoolCounts&) const;
-    [[nodiscard]] std::optional<port::FleetRefusal> refusal_of(const port::FleetTargets&) const;
     [[nodiscard]] bool exceeds_budget(const port::FleetTargets&) const;
     [[nodiscard]] bool raises(const port::FleetTargets&) const;
     [[nodiscard]] bool lowers(const port::FleetTargets&) const;
@@ -78,11 +73,8 @@ private:
     std::uint64_t term_ = 0;
     bool applying_ = false;
     bool stopped_ = false;
-    Seconds backoff_{0.0};
-    TimePoint refuse_until_{};
     port::FleetTargets refused_targets_{};
     std::string refusal_;
-    std::string last_failure_;
     std::string last_outcome_;
 };
 

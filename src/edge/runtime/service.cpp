@@ -89,6 +89,7 @@ std::vector<Hold> Service::holds() const {
         const bool looked_at_again =
             hold.reason == Reason::store_unavailable || hold.reason == Reason::engines_missing;
         if (looked_at_again && !hold.deadline) hold.deadline = planner_.next_wake();
+        if (hold.reason == Reason::fleet_not_ready && failures.holds(now())) hold.deadline = failures.until();
         // The core's own patience is for a decision that nobody ends.
         const auto times_out = coordinator_.next_deadline();
         if (hold.reason == Reason::decision_pending && times_out) hold.deadline = times_out;
@@ -182,6 +183,7 @@ void Service::arrive() {
 
 void Service::complete(DecisionId id, Settled done) {
     arrive();
+    if (const auto* open = coordinator_.open(); open != nullptr && open->decision_id == id) failures.end();
     settle(coordinator_.complete(id, now_), std::move(done));
 }
 
@@ -303,7 +305,7 @@ void Service::follow(const Event&, Effects effects) {
 
 void Service::propose(const ScaleTo& scale) {
     ++counts_.proposals;
-    if (may_propose && !may_propose(scale))
+    if (failures.holds(now_) || (may_propose && !may_propose(scale)))
         return feed(decision::Events{Event{now_, DecisionRefused{scale.proposal, Refusal::not_ready}}});
     if (store_is_stale && store_is_stale()) coordinator_.doubt();
     std::string why;

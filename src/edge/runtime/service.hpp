@@ -29,6 +29,7 @@
 #include "port/traffic_source.hpp"
 #include "runtime/breach_onset.hpp"
 #include "runtime/drain_tracker.hpp"
+#include "runtime/failure_backoff.hpp"
 #include "runtime/step_times.hpp"
 #include "runtime/tick_values.hpp"
 #include "runtime/traffic_readings.hpp"
@@ -163,6 +164,8 @@ public:
     std::function<Result<void>(std::vector<std::pair<std::string, FieldValue>>&)> rewrite_change;
     // The counts that a pause has pinned. The configuration has each as the minimum and the maximum.
     PerRole<std::optional<Replicas>> pinned{};
+    // Whoever fails a decision says so here first. While it holds, proposals are refused as not_ready.
+    FailureBackoff failures{};
     // Called at the end of each call above that fed the core. FPMs that cause no effect and do not move
     // next_wake() share one call per millisecond.
     std::function<void()> on_change;

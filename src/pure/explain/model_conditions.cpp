@@ -90,7 +90,8 @@ std::optional<Condition> hold_condition(const ModelFacts& facts, const Hold& hol
                              "Raise it, lower the power cap of the GPUs, or finish the rolling update."};
         case Reason::store_unavailable:
         case Reason::fleet_not_ready:
-            if (facts.sees_pods) return std::nullopt;  // the fleet and the store have said why
+            // The fleet, the store or the failed decisions have said why.
+            if (facts.sees_pods || (facts.unapplied && facts.unapplied->failed > 1)) return std::nullopt;
             return Condition{Type::scale_not_applied,
                              "Cannot scale now, because " + std::string{reason_text(hold.reason).cause} + ".",
                              "See the planner's log.", "refusal", Severity::warning};

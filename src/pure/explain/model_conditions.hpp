@@ -19,7 +19,7 @@ struct UnappliedOrders {
     std::int64_t failed = 0;  // also those that have timed out
     bool timed_out = false;   // the last of those
     bool is_open = false;     // the newest
-    std::string refusal{};    // in the fleet's words; empty with a scheduler
+    std::string refusal{};    // in the words of the cluster or the scheduler, if it gave any
 };
 
 struct ModelFacts {

@@ -105,7 +105,7 @@ int run_show(const DecisionOptions& options) {
 int run_settle(const DecisionOptions& options, bool completed) {
     SettleOptions settle;
     settle.id = *options.id;
-    settle.completed = completed;
+    if (!completed) settle.failure = options.failure;
     if (const auto timeout = milliseconds_of(options.timeout_s)) settle.timeout = *timeout;
     settle.json = writes_json(options.json);
     Session session;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "app/cli/decisions/command_decisions_place.hpp"
+#include "app/cli/decisions/command_decisions_source.hpp"
 
 namespace dynaplan::app {
 
@@ -20,6 +21,7 @@ struct DecisionOptions {
     std::optional<double> exec_timeout_s;
     std::optional<DecisionId> id;
     bool all = false;
+    SchedulerFailure failure;
 };
 
 int run_follow(const DecisionOptions&, bool once);

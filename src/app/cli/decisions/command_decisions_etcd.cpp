@@ -86,8 +86,9 @@ public:
 
     [[nodiscard]] bool knows_failure() const override { return false; }
 
-    void settle(DecisionId id, bool completed, Done<SeenDecision> done) override {
-        if (completed) return raise(id, raise_attempts, done);
+    void settle(DecisionId id, const std::optional<SchedulerFailure>& failure,
+                Done<SeenDecision> done) override {
+        if (!failure) return raise(id, raise_attempts, done);
         read(done, [done](const Picture&) {
             done(tl::unexpected{Trouble{Trouble::Kind::refused,
                                         "etcd cannot record a failed decision, so it stays open until the "

@@ -208,12 +208,14 @@ void Follow::command_ended(const SeenDecision& decision, const ShellCommand::End
             return handled();
         }
     }
-    acknowledge(decision, end.succeeded);
+    acknowledge(decision, end.succeeded
+                              ? std::nullopt
+                              : std::optional{SchedulerFailure{"the scheduler's command " + end.how}});
 }
 
-void Follow::acknowledge(const SeenDecision& decision, bool completed) {
+void Follow::acknowledge(const SeenDecision& decision, const std::optional<SchedulerFailure>& failure) {
     acknowledging_ = true;
-    source_.settle(decision.id, completed, [this, decision, completed](Answer<SeenDecision> settled) {
+    source_.settle(decision.id, failure, [this, decision, failure](Answer<SeenDecision> settled) {
         // The work is done, and a token that was replaced reaches the planner and us at different times.
         if (!settled && settled.error().kind == Trouble::Kind::not_admitted) {
             if (!not_admitted_since_) not_admitted_since_ = Clock::now();
@@ -223,7 +225,7 @@ void Follow::acknowledge(const SeenDecision& decision, bool completed) {
             not_admitted_since_.reset();
         }
         if (!settled && settled.error().may_pass())
-            return pause(settled.error(), [this, decision, completed] { acknowledge(decision, completed); });
+            return pause(settled.error(), [this, decision, failure] { acknowledge(decision, failure); });
         acknowledging_ = false;
         if (!settled) {
             return fail(settled.error().message + ": " + number(decision.id) + " is not acknowledged");

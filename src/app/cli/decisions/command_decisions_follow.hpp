@@ -55,7 +55,7 @@ private:
     void examine(const SeenDecision&);
     void execute(const SeenDecision&);
     void command_ended(const SeenDecision&, const ShellCommand::End&);
-    void acknowledge(const SeenDecision&, bool completed);
+    void acknowledge(const SeenDecision&, const std::optional<SchedulerFailure>&);
     void handled();
     [[nodiscard]] bool went_back(const Standing&);
     void check_ids();

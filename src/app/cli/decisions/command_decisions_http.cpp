@@ -132,10 +132,10 @@ public:
         ask("GET", "/v1/decisions/" + std::to_string(id), {}, decision_unless<not_found>, std::move(done));
     }
 
-    void settle(DecisionId id, bool completed, Done<SeenDecision> done) override {
-        const std::string target =
-            "/v1/decisions/" + std::to_string(id) + (completed ? "/complete" : "/fail");
-        ask("POST", target, {}, one_decision, std::move(done));
+    void settle(DecisionId id, const std::optional<SchedulerFailure>& failure,
+                Done<SeenDecision> done) override {
+        const std::string target = "/v1/decisions/" + std::to_string(id) + (failure ? "/fail" : "/complete");
+        ask("POST", target, {}, one_decision, std::move(done), failure ? body_of(*failure) : "");
     }
 
     void stop() override { client_.cancel(call_); }
@@ -144,11 +144,19 @@ private:
     static constexpr unsigned no_content = 204;
     static constexpr unsigned not_found = 404;
 
+    static std::string body_of(const SchedulerFailure& failure) {
+        ordered_json body{{"reason", failure.reason}};
+        if (failure.prefill) body["prefill"] = *failure.prefill;
+        if (failure.decode) body["decode"] = *failure.decode;
+        return body.dump(-1, ' ', false, ordered_json::error_handler_t::replace);
+    }
+
     // `read` makes the answer of a Got.
     template <class Read, class T>
-    void ask(const std::string& method, const std::string& target, milliseconds wait, Read read,
-             Done<T> done) {
+    void ask(const std::string& method, const std::string& target, milliseconds wait, Read read, Done<T> done,
+             std::string body = {}) {
         net::ClientRequest request;
+        request.body = std::move(body);
         request.method = method;
         request.target = target;
         request.timeout = wait + answer_bound;

@@ -36,7 +36,7 @@ public:
     }
 
     void attempt() {
-        source_.settle(options_.id, options_.completed,
+        source_.settle(options_.id, options_.failure,
                        [self = shared_from_this()](const Answer<SeenDecision>& settled) {
                            if (settled) return self->done_(shown(*settled, self->options_.json));
                            const bool unreachable = settled.error().kind == Trouble::Kind::unreachable;

@@ -23,7 +23,7 @@ void show_decisions(DecisionSource&, const ShowOptions&, OnceDone done);
 
 struct SettleOptions {
     DecisionId id = -1;
-    bool completed = true;
+    std::optional<SchedulerFailure> failure{};
     std::chrono::milliseconds timeout{30'000};  // for a planner that answers "not now"
     bool json = false;
 };

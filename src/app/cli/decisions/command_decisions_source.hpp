@@ -57,6 +57,13 @@ struct Trouble {
 template <class T>
 using Answer = tl::expected<T, Trouble>;
 
+// What a scheduler says about a decision that it could not apply.
+struct SchedulerFailure {
+    std::string reason{};
+    std::optional<std::int64_t> prefill{};  // the counts that it has set instead
+    std::optional<std::int64_t> decode{};
+};
+
 class DecisionSource {
 public:
     template <class T>
@@ -76,7 +83,8 @@ public:
     // None: not known, or too old to be kept.
     virtual void find(DecisionId, Done<std::optional<SeenDecision>>) = 0;
     // Completed or failed; answers with the decision as it then is. May be repeated without harm.
-    virtual void settle(DecisionId, bool completed, Done<SeenDecision>) = 0;
+    // Without a failure, the decision is completed.
+    virtual void settle(DecisionId, const std::optional<SchedulerFailure>&, Done<SeenDecision>) = 0;
     // Whether settle() can say "failed".
     [[nodiscard]] virtual bool knows_failure() const { return true; }
     virtual void stop() = 0;

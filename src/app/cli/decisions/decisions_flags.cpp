@@ -105,6 +105,14 @@ void add_settle(CLI::App& parent, int& exit_code, bool completed) {
         add_decision_subcommand(parent, options, completed ? "complete" : "fail",
                                 completed ? "Mark a decision as completed" : "Mark a decision as failed");
     command->add_option("ID", options->id, "Decision ID")->required()->check(CLI::NonNegativeNumber);
+    if (!completed) {
+        SchedulerFailure& failure = options->failure;
+        command->add_option("--reason", failure.reason, "Why it failed; dynaplan status shows this");
+        command->add_option("--decode", failure.decode, "Replicas that you have set instead")
+            ->check(CLI::NonNegativeNumber);
+        command->add_option("--prefill", failure.prefill, "Prefill replicas that you have set instead")
+            ->check(CLI::NonNegativeNumber);
+    }
     add_timeout(*command, *options,
                 "Retry this long while the planner is on standby, then exit with code 4 (default: 30)");
     command->footer(

@@ -93,11 +93,15 @@ Api::Api(Parts parts)
         reply.answer(show_decision(path["id"]));
     });
     router_.add("POST", "/v1/decisions/{id}/complete", [this](const auto&, const auto& path, Reply reply) {
-        settle(path["id"], true, std::move(reply));
+        settle(path["id"], std::nullopt, std::move(reply));
     });
-    router_.add("POST", "/v1/decisions/{id}/fail", [this](const auto&, const auto& path, Reply reply) {
-        settle(path["id"], false, std::move(reply));
-    });
+    router_.add("POST", "/v1/decisions/{id}/fail",
+                [this](const auto& request, const auto& path, Reply reply) {
+                    const Result<FailureReport> report =
+                        failure_report_of(request.body, parts_.service.planner().config());
+                    if (!report) return reply.answer(bad_request(report.error()));
+                    settle(path["id"], *report, std::move(reply));
+                });
     router_.add("PUT", "/v1/inventory", [this](const auto& request, const auto&, Reply reply) {
         reply.answer(put_inventory(request.body));
     });
@@ -237,7 +241,7 @@ net::HttpResponse Api::show_decision(const std::string& id) const {
                                "decision " + id + " not found, or no longer retained");
 }
 
-void Api::settle(const std::string& id, bool completed, net::Reply reply) {
+void Api::settle(const std::string& id, const std::optional<FailureReport>& report, net::Reply reply) {
     const Result<DecisionId> number = decision_id(id);
     if (!number) return reply.answer(bad_request(number.error()));
     if (!in_charge(parts_.service)) return reply.answer(standing_by(parts_.service));
@@ -245,11 +249,14 @@ void Api::settle(const std::string& id, bool completed, net::Reply reply) {
     const auto answer = [this, waiting, id = *number](const decision::Settlement& settled) {
         waiting->answer(settlement_response(parts_.service, settled, id));
     };
-    if (completed) {
-        parts_.service.complete(*number, answer);
-    } else {
-        parts_.service.fail(*number, answer);
+    Service& service = parts_.service;
+    if (!report) return service.complete(*number, answer);
+    // A late or repeated answer says nothing about the present.
+    if (const auto* open = service.coordinator().open(); open != nullptr && open->decision_id == *number) {
+        service.failures.failed(*number, report->reason, service.now());
+        for (const InventoryRead& read : report->reached) service.take(EventBody{read});
     }
+    service.fail(*number, answer);
 }
 
 // Who stands by is told nothing: when it leads one day, the counts would be old.

@@ -16,6 +16,7 @@
 #include "net/http/shared_answer.hpp"
 #include "port/bus_counts.hpp"
 #include "port/journal.hpp"
+#include "runtime/api/api_input.hpp"
 #include "runtime/api/control.hpp"
 #include "runtime/api/control_updates.hpp"
 #include "runtime/api/pauses.hpp"
@@ -96,7 +97,8 @@ private:
     [[nodiscard]] net::HttpResponse none_yet() const;
     [[nodiscard]] net::HttpResponse list_decisions() const;
     [[nodiscard]] net::HttpResponse show_decision(const std::string& id) const;
-    void settle(const std::string& id, bool completed, net::Reply);
+    // Without a report, the decision is completed.
+    void settle(const std::string& id, const std::optional<FailureReport>&, net::Reply);
     net::HttpResponse put_inventory(const std::string& body);
     net::HttpResponse post_gateway(const std::string& body);
     void add_health(net::Router&);

@@ -164,6 +164,36 @@ Result<std::vector<InventoryRead>> inventory_of(const std::string& body, const P
     return reads;
 }
 
+Result<FailureReport> failure_report_of(const std::string& body, const PlannerConfig& config) {
+    using nlohmann::json;
+    constexpr std::size_t longest_reason = 300;
+    constexpr std::uint64_t max_count = 1'000'000;
+    const std::string shape = R"(expected no body, or {"reason": "the quota allows 2", "decode": 2})";
+    const json document = body.empty() ? json::object() : json::parse(body, nullptr, false);
+    if (!document.is_object()) return failure("fail: " + shape);
+    FailureReport report;
+    for (const auto& [key, value] : document.items()) {
+        if (value.is_null()) continue;
+        if (key == "reason") {
+            if (!value.is_string()) return failure("fail.reason: expected a string");
+            report.reason = printable(value.get_ref<const std::string&>(), longest_reason);
+            continue;
+        }
+        const auto role = role_from(key);
+        if (!role || !has_role(config.mode, *role))
+            return failure("fail: " + shown(key) + " is not a role in mode " +
+                           std::string{to_string(config.mode)} + ": " + shape);
+        if (!config.pools.empty())
+            return failure("fail." + key + ": with pools, omit it and send the counts to /v1/inventory");
+        if (!value.is_number_unsigned() || value.get<std::uint64_t>() > max_count)
+            return failure("fail." + key + ": expected a count from 0 to 1000000");
+        InventoryRead& read = report.reached.emplace_back();
+        read.role = *role;
+        read.expected = Replicas{value.get<std::int64_t>()};
+    }
+    return report;
+}
+
 Result<wire::GatewayFigures> gateway_figures_of(const std::string& body) {
     using nlohmann::json;
     const std::string shape = R"(expected {"waiting": 3, "rejected": 1, "requests": 12})";

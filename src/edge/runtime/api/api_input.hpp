@@ -31,6 +31,13 @@ Result<DecisionId> decision_id(std::string_view text);
 // of such objects, each with `pool` and optionally `unschedulable`.
 Result<std::vector<InventoryRead>> inventory_of(const std::string& body, const PlannerConfig&);
 
+struct FailureReport {
+    std::string reason;
+    std::vector<InventoryRead> reached;  // the counts that the scheduler has set instead
+};
+// Empty, or {"reason": "the quota allows 2", "decode": 2}, in which each field is optional.
+Result<FailureReport> failure_report_of(const std::string& body, const PlannerConfig&);
+
 // {"waiting": 3, "rejected": 1, "requests": 12}, with at least one of them.
 Result<wire::GatewayFigures> gateway_figures_of(const std::string& body);
 
