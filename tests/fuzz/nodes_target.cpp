@@ -4,6 +4,7 @@
 #include "fuzz/targets.hpp"
 #include "ledger/namespace_record.hpp"
 #include "ledger/node_hours.hpp"
+#include "wire/kube/admission.hpp"
 
 namespace dynaplan::fuzz {
 
@@ -11,6 +12,8 @@ std::string try_gpu_node(std::string_view bytes) {
     const std::string_view first = bytes.substr(0, bytes.find('\n'));
     const std::optional<wire::GpuNode> node = wire::parse_gpu_node(first);
     if (node && (node->gpus <= Gpus{0} || node->allocatable < Gpus{0})) return "an impossible count of GPUs";
+    if (wire::preempting_priority(first) >= 1'000'000'000) return "a class of the system preempts";
+    static_cast<void>(wire::limits_gpus(first));
     cluster::ClusterTable table;
     table.set_node("n1", node, {});
     table.set_pod("team/pod", wire::parse_pod(bytes.substr(first.size())), {});

@@ -25,14 +25,15 @@ class Event:
     stage: type[Stage]
     window: tuple[int, int] | None
     chance: float
+    prepare: Callable | None  # what has been there before the planner starts
 
 
 EVENTS: dict[str, Event] = {}
 
 
-def event(stage: type[Stage] = Stage, window: tuple[int, int] | None = ANY_TIME, chance: float = 0.09):
+def event(stage: type[Stage] = Stage, window: tuple[int, int] | None = ANY_TIME, chance: float = 0.09, prepare: Callable | None = None):
     def add(act: Callable) -> Callable:
-        EVENTS[act.__name__] = Event(act, stage, window, chance)
+        EVENTS[act.__name__] = Event(act, stage, window, chance, prepare)
         return act
     return add
 
@@ -232,7 +233,7 @@ def job_arrives(stage: ClusterStage, draw: random.Random):
         stage.add_job(f"job-{number}", 2)
 
 
-@event(ClusterStage, BEFORE_SURGE)
+@event(ClusterStage, BEFORE_SURGE, prepare=lambda stage: stage.cluster.add_priority_class("urgent", 1000))
 def urgent_job_arrives(stage: ClusterStage, draw: random.Random):
     with stage.lock:
         before = stage.look()

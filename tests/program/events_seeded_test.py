@@ -82,6 +82,11 @@ class Run:
         if inspect.isgenerator(rest := EVENTS[name].act(stage, random.Random(f"{self.story.seed} {name} acts"))):
             yield from rest
 
+    def prepare(self) -> None:
+        for stage in self.stages:
+            for prepare in filter(None, (EVENTS[name].prepare for name in self.story.times)):
+                prepare(stage)
+
     def schedule(self, times: dict[str, float]) -> None:
         self.due |= {self.play(name, stage): self.now + after_s for name, after_s in times.items() for stage in self.stages}
 
@@ -110,6 +115,7 @@ class Run:
         self.now += seconds
 
     def run(self) -> None:
+        self.prepare()
         self.schedule({name: 0 for name, at in self.story.times.items() if at is None})
         self.act()
         for stage in self.stages:

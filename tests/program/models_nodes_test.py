@@ -336,6 +336,40 @@ class Spare(NodesCase):
         self.wait_equal(lambda: "" in code.nodes(), False)
         self.assertGreaterEqual(min(self.counts(chat)), 1)
 
+    def test_there_are_none_where_a_pod_could_preempt(self) -> None:
+        self.cluster.add_priority_class("system-node-critical", 2_000_001_000)
+        self.cluster.add_priority_class("polite", 1000, preemptionPolicy="Never")
+        chat = self.start_with_spare()
+        self.cluster.add_priority_class("urgent", 1000)
+        self.wait_says("No replica is spare, because pods of the PriorityClass urgent could preempt")
+        self.wait_nodes(chat, "n1")
+
+    def test_there_are_none_under_a_quota_of_gpus(self) -> None:
+        self.cluster.add_quota("b", 8)
+        chat = self.start_with_spare()
+        self.cluster.add_quota("a", 8)
+        self.wait_says("No replica is spare, because it would count against the ResourceQuota a/gpus")
+        self.wait_nodes(chat, "n1")
+
+    def test_there_are_none_while_priorities_may_not_be_read(self) -> None:
+        self.add_nodes("n1")
+        self.cluster.fail(403, resource="priorityclasses")
+        chat = self.add_model("chat", "n1 n1 n1 n1")
+        self.start(chat)
+        self.wait_says("No replica is spare.*a ClusterRole must allow list and watch on priorityclasses")
+        self.wait_nodes(chat, "n1")
+        self.wait_gpus(2, 0, 0, 6)
+
+    def test_a_pod_without_gpus_keeps_its_node(self) -> None:
+        self.add_nodes("n1")
+        frontend = self.cluster.add_pod("web", "frontend", 0, "n1")
+        self.add_nodes("n2")
+        chat = self.add_model("chat", "n2")
+        self.start(chat)
+        self.wait_says("Stays for pods without GPUs: web/frontend")
+        frontend.delete()
+        self.wait_says("Empty for")
+
     def test_a_pin_does_not_wait_for_the_gpus_of_spare_replicas(self) -> None:
         self.add_nodes("n1")
         chat, code = self.add_model("chat", "n1 n1 n1"), self.add_model("code", "n1", namespace="b")

@@ -247,6 +247,9 @@ class FakeCluster(contextlib.ExitStack):
                 self.controllers.on_write(victim)
             return [self.handle(victim) for victim in victims]
 
+    def add_priority_class(self, name: str, value: int, **fields: object) -> FakeObject:
+        return self.put({"kind": "PriorityClass", "metadata": {"name": name}, "value": value, **fields})
+
     def add_quota(self, namespace: str, gpus: int) -> FakeObject:
         """It limits the pods of workloads. Those of `add_pod` count, but are never refused."""
         return self.put({"kind": "ResourceQuota", "metadata": {"namespace": namespace, "name": "gpus"},

@@ -137,7 +137,8 @@ class Api:
             return {"kind": "APIGroup", "apiVersion": "v1"} | group
         if not (kinds := [kind for kind in served if path == ("/apis/" if kind.group else "/api/") + kind.api_version]):
             raise no_such_path()
-        resources = [{"name": kind.plural, "singularName": kind.name.lower(), "kind": kind.name, "namespaced": kind.name != "Node"}
+        resources = [{"name": kind.plural, "singularName": kind.name.lower(), "kind": kind.name,
+                      "namespaced": kind.name not in ("Node", "PriorityClass")}
                      for kind in kinds]
         resources += [{"name": kind.plural + "/scale", "singularName": "", "kind": "Scale", "namespaced": True}
                       for kind in kinds if kind.scalable]

@@ -28,7 +28,7 @@ class Kind:
 
 KINDS = {kind.name: kind for kind in (
     Kind("Pod", "pods", "v1"), Kind("Event", "events", "v1"), Kind("Node", "nodes", "v1"),
-    Kind("ResourceQuota", "resourcequotas", "v1"),
+    Kind("ResourceQuota", "resourcequotas", "v1"), Kind("PriorityClass", "priorityclasses", "scheduling.k8s.io/v1"),
     Kind("Deployment", "deployments", "apps/v1", scalable=True), Kind("StatefulSet", "statefulsets", "apps/v1", scalable=True),
     Kind("HorizontalPodAutoscaler", "horizontalpodautoscalers", "autoscaling/v1"), Kind("Lease", "leases", "coordination.k8s.io/v1"),
     Kind("ResourceClaim", "resourceclaims", "resource.k8s.io/v1"), Kind("EndpointSlice", "endpointslices", "discovery.k8s.io/v1"),

@@ -234,7 +234,9 @@ std::string NodePlanner::problem() const {
 void NodePlanner::write_status(wire::JsonWriter& w) {
     const Workloads all = workloads();
     const cluster::NodeSurvey planned = survey(all);
-    std::vector<std::string> notes = cluster::node_notes(planned, connector::wall_time());
+    std::vector<std::string> notes =
+        cluster::node_notes(planned, connector::wall_time(),
+                            [this](const std::string& type) { return gpu_price_of(price_, type); });
     if (!problem().empty()) notes.insert(notes.begin(), problem());
     if (planned.nodes().empty() && notes.empty()) return;
     const ledger::NodeRates rates = rates_of(planned).value_or(ledger::NodeRates{});

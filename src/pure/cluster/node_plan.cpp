@@ -161,11 +161,6 @@ private:
                                [this](Gpus sum, std::size_t i) { return sum + facts_.pods[i].gpus; });
     }
 
-    [[nodiscard]] bool admits(std::size_t node, std::size_t placement) const {
-        const std::vector<bool>& refuses = facts_.nodes[node].refuses;
-        return facts_.nodes[node].gpus > Gpus{0} && (placement >= refuses.size() || !refuses[placement]);
-    }
-
     // The GPUs that pods must give up. If the scheduler leaves free GPUs unused, the node lacks something
     // else, such as memory, and any spare pod may hold that.
     [[nodiscard]] Gpus lack(std::size_t i, const Request& request) const {
@@ -181,7 +176,7 @@ private:
         std::optional<std::tuple<std::size_t, bool, Gpus, std::size_t>> best;
         Positions spare;
         for (std::size_t i = 0; i < nodes_.size(); ++i) {
-            if (!admits(i, request.placement)) continue;
+            if (!facts_.nodes[i].admits(request.placement)) continue;
             const Gpus missing = lack(i, request);
             if (missing > Gpus{0} && best && std::get<0>(*best) == 0) continue;
             find_spare(i, missing, spare);
@@ -242,7 +237,8 @@ private:
         Positions spare;
         for (const std::size_t i : order) {
             find_spare(i, nodes_[i].staying, spare);
-            if (plan_.awaited[i] || nodes_[i].is_paid_anyway || gpus_of(spare) < nodes_[i].staying) continue;
+            const bool must_stay = plan_.awaited[i] || nodes_[i].is_paid_anyway || nodes_[i].has_fixed_pod;
+            if (must_stay || gpus_of(spare) < nodes_[i].staying) continue;
             for (const std::size_t pod : spare) remove(pod);
         }
     }
@@ -258,7 +254,7 @@ private:
             const std::int64_t ample = 2 * stated.desired.count() + 8;  // more than one decision orders
             std::int64_t fit = workloads_[w].ordered_now.count();
             for (std::size_t i = 0; i < nodes_.size() && fit < ample; ++i) {
-                if (nodes_[i].free >= stated.each && admits(i, stated.placement))
+                if (nodes_[i].free >= stated.each && facts_.nodes[i].admits(stated.placement))
                     fit += nodes_[i].free.count() / stated.each.count();
             }
             if (fit < ample) plan_.workloads[w].terms.room = stated.desired + Replicas{fit};

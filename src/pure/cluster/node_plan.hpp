@@ -21,6 +21,10 @@ struct GpuNode {
     std::vector<bool> refuses{};  // by placement; it admits those beyond the end
     bool is_settled = false;      // no pod has come or gone lately
     bool is_paid_anyway = false;  // emptying it saves nothing
+
+    [[nodiscard]] bool admits(std::size_t placement) const {
+        return gpus > Gpus{0} && (placement >= refuses.size() || !refuses[placement]);
+    }
 };
 
 struct GpuPod {

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/movable_nodes.hpp"
 #include "wire/base/figures.hpp"
 
 namespace dynaplan::cluster {
@@ -39,15 +40,20 @@ std::pair<std::string_view, std::string> verdict_of(const NodeSurvey& survey, st
     const SurveyedNode& node = survey.nodes()[position];
     std::set<std::string_view> models;
     std::set<std::string_view> others;
+    std::set<std::string_view> guests;
     for (const std::size_t i : node.pods) {
         const SurveyedPod& pod = survey.pods()[i];
-        if (survey.plan().pods[i] == PodFate::stays)
+        if (pod.is_guest) {
+            guests.insert(pod.name);
+        } else if (survey.plan().pods[i] == PodFate::stays) {
             (pod.use == GpuUse::other ? others : models).insert(pod.owner);
+        }
     }
     if (!others.empty()) return {"needed", "Stays for other pods, in " + names_text(others) + '.'};
     if (!models.empty())
         return {"needed",
                 "Stays while " + names_text(models) + (models.size() == 1 ? " needs" : " need") + " it."};
+    if (!guests.empty()) return {"needed", "Stays for pods without GPUs: " + names_text(guests) + '.'};
     if (survey.plan().awaited[position]) return {"needed", "Stays for a pod that is about to come."};
     if (node.entry != nullptr && node.entry->facts.is_reserved)
         return {"needed", "Reserved, so it is paid for anyway."};
@@ -61,10 +67,30 @@ std::pair<std::string_view, std::string> verdict_of(const NodeSurvey& survey, st
                 (time < usual_wait ? ", so it can go." : ". Check the node autoscaler and its minimum.")};
 }
 
+std::string movable_note(const NodeSurvey& survey, const PriceOfType& price_of) {
+    std::set<std::string_view> names;
+    Gpus needed{0};
+    std::optional<double> cost = 0.0;
+    for (const MovableNode& one : movable_nodes(survey.facts(), survey.plan())) {
+        const SurveyedNode& node = survey.nodes()[one.node];
+        const std::optional<double> price = price_of ? price_of(node.entry->facts.gpu_type) : std::nullopt;
+        names.insert(node.name);
+        needed = needed + one.needed;
+        cost =
+            cost && price ? std::optional{*cost + *price * amount_of(node.entry->facts.gpus)} : std::nullopt;
+    }
+    if (names.empty()) return {};
+    return names_text(names) + ": Kept by replicas with " + pluralized(needed.count(), "GPU") +
+           ", which the free and spare GPUs of other nodes would hold. Drain " +
+           (names.size() == 1 ? "it" : "them") + " to save " +
+           (cost ? wire::brief(*cost) + " an hour." : pluralized(std::ssize(names), "node") + '.');
+}
+
 void write_uses(wire::JsonWriter& w, const NodeSurvey& survey, const SurveyedNode& node) {
     std::map<std::tuple<std::string_view, std::string_view>, std::pair<std::int64_t, double>> uses;
     for (const std::size_t i : node.pods) {
         const SurveyedPod& pod = survey.pods()[i];
+        if (pod.is_guest) continue;
         const std::string_view use = survey.facts().pods[i].terminating ? "terminating"
                                      : pod.use == GpuUse::other         ? "other"
                                      : pod.use == GpuUse::spare         ? "spare"
@@ -122,7 +148,8 @@ void write_nodes(wire::JsonWriter& w, const NodeSurvey& survey, TimePoint unix_t
     w.end_array();
 }
 
-std::vector<std::string> node_notes(const NodeSurvey& survey, TimePoint unix_time) {
+std::vector<std::string> node_notes(const NodeSurvey& survey, TimePoint unix_time,
+                                    const PriceOfType& price_of) {
     const std::string lost = survey.knows_cluster()
                                  ? "Scale-downs free fewer nodes, and no replica is spare, because "
                                  : "Scale-downs free fewer nodes, because ";
@@ -137,9 +164,8 @@ std::vector<std::string> node_notes(const NodeSurvey& survey, TimePoint unix_tim
                 .insert(workload.model);
         } else if (survey.knows_cluster() && !workload.pool.empty() && !workload.ask) {
             models["No replica is spare, because it has a choice of pools"].insert(workload.model);
-        } else if (const std::string_view rival = survey.rival_for_quota(w); !rival.empty() && workload.ask) {
-            models["No replica is spare, because " + std::string{rival} + " may need its quota"].insert(
-                workload.model);
+        } else if (const std::string harm = survey.harm_of_spare(w); !harm.empty() && workload.ask) {
+            models["No replica is spare, because " + harm].insert(workload.model);
         }
     }
     std::vector<std::string> notes;
@@ -154,6 +180,7 @@ std::vector<std::string> node_notes(const NodeSurvey& survey, TimePoint unix_tim
     if (!staying.empty())
         notes.push_back(names_text(staying) + ": Empty for over " + wire::rounded_time(usual_wait) +
                         ". Check the node autoscaler and its minimum.");
+    if (std::string note = movable_note(survey, price_of); !note.empty()) notes.push_back(std::move(note));
     const auto waiting = std::ranges::find_if(
         survey.pods(), [](const SurveyedPod& pod) { return pod.use == GpuUse::other && pod.waits_since; });
     if (waiting != survey.pods().end())

@@ -1,6 +1,8 @@
 // What an operator reads about the nodes: what runs on each, and why it stays or when it can go.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,9 @@ struct NodeGpus {
 // An array, in which the nodes that are closest to empty come first.
 void write_nodes(wire::JsonWriter&, const NodeSurvey&, TimePoint unix_time);
 // What keeps the plan from doing all that it could, a sentence for each cause.
-[[nodiscard]] std::vector<std::string> node_notes(const NodeSurvey&, TimePoint unix_time);
+using PriceOfType =
+    std::function<std::optional<double>(const std::string& gpu_type)>;  // for a GPU and an hour
+[[nodiscard]] std::vector<std::string> node_notes(const NodeSurvey&, TimePoint unix_time,
+                                                  const PriceOfType& = {});
 
 }  // namespace dynaplan::cluster

@@ -23,6 +23,7 @@ NodeSurvey::NodeSurvey(std::span<const SurveyedWorkload> workloads, ClusterTable
         table_->begin_survey();
         for (const auto& [name, entry] : table_->nodes()) nodes_[node_named(name)].entry = &entry;
         find_rivals_for_quotas();
+        find_preempting_class();
     }
     for (std::size_t w = 0; w < workloads_.size(); ++w) add_workload(w);
     if (table_ != nullptr) add_other_pods();
@@ -61,9 +62,34 @@ void NodeSurvey::find_rivals_for_quotas() {
     }
 }
 
-std::string_view NodeSurvey::rival_for_quota(std::size_t w) const {
+// A pod that finds no free GPUs preempts at once, and the scheduler does not know which replicas are spare.
+// Other workloads with a negative priority are there to be preempted.
+void NodeSurvey::find_preempting_class() {
+    std::int64_t lowest = INT64_MAX;
+    for (const SurveyedWorkload& workload : workloads_) {
+        for (const wire::Pod& pod : workload.pods) lowest = std::min(lowest, pod.priority);
+    }
+    if (lowest < 0) preempting_ = "pods without a PriorityClass";
+    for (const auto& [key, pod] : table_->pods()) {
+        if (pod.gpus > Gpus{0} && pod.priority >= 0) lowest = std::min(lowest, pod.priority);
+    }
+    for (const auto& [name, value] : table_->admission.preempting) {
+        if (value > lowest) preempting_ = "pods of the PriorityClass " + name;
+    }
+}
+
+std::string NodeSurvey::harm_of_spare(std::size_t w) const {
+    if (table_ == nullptr) return {};
+    const ClusterTable::Admission& admission = table_->admission;
+    if (!admission.unknown.empty()) return "quotas and priorities cannot be read: " + admission.unknown;
+    if (!preempting_.empty()) return preempting_ + " could preempt a needed pod instead";
+    const std::string prefix = std::string{workloads_[w].name_space} + '/';
+    if (const auto quota = admission.gpu_quotas.lower_bound(prefix);
+        quota != admission.gpu_quotas.end() && quota->starts_with(prefix))
+        return "it would count against the ResourceQuota " + *quota;
     const auto refused = refused_.find(workloads_[w].name_space);
-    return refused != refused_.end() ? refused->second : gated_;
+    const std::string_view rival = refused != refused_.end() ? refused->second : gated_;
+    return rival.empty() ? "" : std::string{rival} + " may need its quota";
 }
 
 void NodeSurvey::add_workload(std::size_t w) {
@@ -111,7 +137,7 @@ void NodeSurvey::add_workload(std::size_t w) {
          .wanted = ask.wanted,
          .each = follows ? workload.each : Gpus{0},
          .placement = workload.pods.empty() ? SIZE_MAX : position_of(workload.pods.back()),
-         .keeps_spare = follows && workload.choice == PodChoice::by_cost && rival_for_quota(w).empty()});
+         .keeps_spare = follows && workload.choice == PodChoice::by_cost && harm_of_spare(w).empty()});
 }
 
 // Another workload's pod without a node counts once the scheduler has found none.
@@ -133,6 +159,15 @@ void NodeSurvey::add_other_pods() {
                  .is_stuck = wire::is_stuck_terminating(pod.gone_by, now_)},
                 {name.substr(0, name.find('/')), name, GpuUse::other, pod.waits_since, pod.lacks_resources},
                 pod.node, pod.has_claims && pod.gpus == Gpus{0});
+    }
+    for (const auto& [node, entry] : table_->nodes()) {
+        for (const std::string_view name : table_->guests_of(node))
+            add_pod({.workload = {}, .node = {}},
+                    {.owner = name.substr(0, name.find('/')),
+                     .name = name,
+                     .use = GpuUse::other,
+                     .is_guest = true},
+                    node, false);
     }
     table_->match_placements();
 }

@@ -52,6 +52,7 @@ struct SurveyedPod {
     GpuUse use = GpuUse::model;
     std::optional<TimePoint> waits_since{};
     bool lacks_resources = false;
+    bool is_guest = false;  // it uses no GPU, but keeps its node
 };
 
 struct SurveyedNode {
@@ -77,8 +78,8 @@ public:
     // Empty if it is unknown which pods go.
     [[nodiscard]] std::vector<std::string> removals_of(std::size_t) const;
     [[nodiscard]] bool has_whole_gpus(std::size_t) const;
-    // A model or a pod that may lack the quota of this workload's spare replicas. Empty if there is none.
-    [[nodiscard]] std::string_view rival_for_quota(std::size_t) const;
+    // How its spare replicas could harm others, as the end of a sentence. Empty if they cannot.
+    [[nodiscard]] std::string harm_of_spare(std::size_t) const;
 
     [[nodiscard]] std::span<const SurveyedWorkload> workloads() const { return workloads_; }
     [[nodiscard]] bool knows_cluster() const { return table_ != nullptr; }
@@ -92,6 +93,7 @@ private:
     [[nodiscard]] std::size_t node_named(std::string name);
     void add_pod(GpuPod, SurveyedPod, std::string node, bool has_claims);
     void find_rivals_for_quotas();
+    void find_preempting_class();
     void add_workload(std::size_t);
     void add_other_pods();
     void describe_nodes();
@@ -106,6 +108,7 @@ private:
     std::vector<bool> has_whole_gpus_;                      // by workload
     std::map<std::string_view, std::string_view> refused_;  // a model, by namespace
     std::string_view gated_;  // a pod that waits for admission; a queue's quota can span namespaces
+    std::string preempting_;  // names the pods that could take the place of others
     NodeFacts facts_;
     NodePlan plan_;
 };

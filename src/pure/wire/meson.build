@@ -16,7 +16,7 @@ wire_event_plane_src = files('plane/broker_url.cpp', 'kube/command_words.cpp', '
   'discovery/worker_list.cpp', 'kube/argument_limits.cpp', 'kube/pause.cpp', 'kube/pause_stamp.cpp', 'kube/pod_list.cpp',
   'discovery/worker_cards.cpp', 'kube/workload.cpp', 'kube/worker_info.cpp', 'plane/zmq_frames.cpp')
 # The table of a workload's pods, and the inventory that is read from it.
-wire_pods_src = files('kube/accelerators.cpp', 'kube/gpu_node.cpp', 'kube/node_notices.cpp', 'kube/pod_patch.cpp', 'kube/managed_workload.cpp', 'kube/pod_engine.cpp', 'kube/resource_claim.cpp')
+wire_pods_src = files('kube/accelerators.cpp', 'kube/admission.cpp', 'kube/gpu_node.cpp', 'kube/node_notices.cpp', 'kube/pod_patch.cpp', 'kube/managed_workload.cpp', 'kube/pod_engine.cpp', 'kube/resource_claim.cpp')
 # What planners say to each other.
 wire_planner_src = files('step/config_update.cpp', 'kube/scale_request_json.cpp')
 # Profiles: NPZ files and their JSON form.

@@ -145,10 +145,11 @@ class Chart(PodCase):
         self.assertIsNone(self.api.get("clusterroles", f"dynaplan.{self.namespace}"))
 
     def test_only_whole_nodes_shows_the_pods_of_other_namespaces(self):
-        for setting, resources in (("watch_nodes", ["nodes"]), ("whole_nodes", ["nodes", "pods"])):
+        whole = {"": ["nodes", "pods", "resourcequotas"], "scheduling.k8s.io": ["priorityclasses"]}
+        for setting, groups in (("watch_nodes", {"": ["nodes"]}), ("whole_nodes", whole)):
             self.install(config={"kubernetes": {setting: True}})
             self.assertEqual(self.api.get("clusterroles", f"dynaplan.{self.namespace}")["rules"],
-                             [{"apiGroups": [""], "resources": resources, "verbs": ["list", "watch"]}])
+                             [{"apiGroups": [group], "resources": names, "verbs": ["list", "watch"]} for group, names in groups.items()])
 
     def test_only_a_planner_that_sets_deletion_costs_may_patch_pods(self):
         for config, patches in (({}, True), ({"advisory": True}, False), ({"kubernetes": {"pod_deletion_cost": False}}, False),

@@ -7,7 +7,7 @@ import time
 from graph_case import GraphCase
 from harness.case import UP_AND_DOWN
 from harness.dynamo_operator import POOL_LABEL, label
-from harness.gpu_nodes import (FEWEST_NODES, HOSTNAME, MODELS, NODE_GPUS, PEAK_RPS, SETTLING_TICKS, VALLEY, VALLEY_RPS, PeakCase,
+from harness.gpu_nodes import (FEWEST_NODES, HOSTNAME, MODELS, NODE_GPUS, SETTLING_TICKS, VALLEY, PeakCase,
                                create_node, is_unschedulable, node_of)
 from harness.graphs import pool
 from harness.models import requested_gpus
@@ -99,14 +99,6 @@ class WholeNodes(PeakCase):
         self.check_the_usage(measured_at)
         self.assert_the_journals_replay()
 
-    def show_the_capacity(self) -> None:
-        """Until engines have run several requests at once, their capacity is a guess, which can ask for replicas at this utilization."""
-        for name, replicas in self.desired().items():
-            self.set_rate(name, PEAK_RPS * replicas)
-        self.wait_ticks(SETTLING_TICKS)
-        for name in self.desired():
-            self.set_rate(name, VALLEY_RPS * MODELS[name].valley)
-
     def check_that_spare_replicas_stay(self) -> None:
         """Two nodes are full, and 9 replicas of chat need both."""
         self.annotate("chat", min_replicas=9)
@@ -178,6 +170,55 @@ class WholeNodes(PeakCase):
         self.assertAlmostEqual(sum(hours[part] for part in PARTS) / hours["total"], 1, places=4)
         for part, gpu_hours in hours.items():
             self.assertAlmostEqual(paid[part]["cost"] / gpu_hours, GPU_PRICE, places=3, msg=part)
+
+
+class SpareReplicasHarmNobody(PeakCase):
+    """Two nodes are full. chat has 14 replicas and needs 9, which is more than one node holds."""
+
+    concurrent = False  # The planner sees all nodes and priorities of the cluster.
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.add_model("code", 1)
+        self.annotate("code", max_replicas=1)
+        self.add_model("chat", 2 * NODE_GPUS - 2)
+        self.install()
+        self.pay_for_nodes()
+        self.start_planner()
+        self.autoscaler.grows = False
+        self.show_the_capacity()
+        self.annotate("chat", min_replicas=9)
+        self.wait_needed(chat=9, code=1)
+        self.assertEqual(self.desired(), {"chat": 14, "code": 1})
+
+    def test_they_leave_a_quota_to_a_job(self):
+        self.api.create({"kind": "ResourceQuota", "metadata": {"name": "gpus"}, "spec": {"hard": {"requests.nvidia.com/gpu": "16"}}})
+        self.wait_settled(lambda: self.desired() == {"chat": 9, "code": 1}, "no replica is spare")
+        self.assertIn(f"it would count against the ResourceQuota {self.namespace}/gpus", self.status())
+        until(lambda: self.api.get("resourcequotas", "gpus")["status"].get("used") == {"requests.nvidia.com/gpu": "11"},
+              "the quota has room")
+
+    def test_an_urgent_job_preempts_nobody(self):
+        self.api.create({"kind": "PriorityClass", "metadata": {"name": self.namespace}, "value": 1000})
+        self.addCleanup(self.api.delete, "priorityclasses", self.namespace)
+        self.wait_settled(lambda: self.desired() == {"chat": 9, "code": 1}, "no replica is spare")
+        self.assertIn(f"pods of the PriorityClass {self.namespace} could preempt", self.status())
+        serving = set(self.own_pods.objects)
+        pod = pod_template("urgent", gpus=2)
+        pod["spec"] = {"priorityClassName": self.namespace, "containers": pod["spec"]["containers"]}
+        for name in ("first", "second"):
+            self.neighbor.create(pod | {"kind": "Pod", "metadata": {"name": name}})
+        until(lambda: placed_gpus(self.other_pods.objects.values()) == 4, "the job has its nodes")
+        self.assertEqual(set(self.own_pods.objects), serving)
+        self.assertEqual(self.denials(), [])
+
+    def test_a_scale_down_empties_the_cordoned_node(self):
+        """Without the cordon, the node of code would stay."""
+        cordoned = next(node for node, pods in self.layout().items() if pods["code"])
+        self.api.patch("nodes", cordoned, {"spec": {"unschedulable": True}})
+        self.annotate("chat", min_replicas=3)
+        until(lambda: not self.layout()[cordoned]["chat"], "chat has left the cordoned node")
+        self.assertGreaterEqual(sum(pods["chat"] for node, pods in self.layout().items() if node), 3)
 
 
 class GraphComponent(GraphCase):

@@ -110,6 +110,75 @@ TEST_CASE("node survey: Kubernetes chooses among pods that must spread") {
     CHECK(rig.notes().ends_with("because its pods have a strict topology spread constraint."));
 }
 
+TEST_CASE("node survey: no replica is spare if a class can preempt a model, or another workload") {
+    SurveyRig rig;
+    for (json& pod : rig.pods) pod["spec"]["priority"] = 100;
+    rig.table.admission.preempting = {{"serving", 100}, {"low", -5}};
+    json job = wire::deployment_pod("job", "x");
+    job["spec"]["nodeName"] = "node-a";
+    for (const auto& [priority, kept] : {std::pair{100, 7}, {-5, 7}, {0, 0}}) {
+        job["spec"]["priority"] = priority;
+        rig.table.set_pod("ml/job", wire::parse_pod(job.dump()), {});
+        CHECK(rig.kept() == kept);
+    }
+    rig.table.set_pod("ml/job", std::nullopt, {});
+    rig.table.admission.preempting.clear();
+    rig.pods.front()["spec"]["priority"] = -1;
+    CHECK(rig.notes().find("pods without a PriorityClass could preempt") != std::string::npos);
+}
+
+TEST_CASE("node survey: a pod without GPUs keeps its node, unless it comes with each node") {
+    SurveyRig rig;
+    rig.workloads.front().ask = NodeAsk{Replicas{4}, Replicas{4}};
+    json pod{{"metadata", {{"name", "web"}}}, {"spec", {{"nodeName", "node-a"}}}};
+    for (const auto& [kind, emptied] :
+         {std::pair{"ReplicaSet", false}, {"DaemonSet", true}, {"Node", true}}) {
+        pod["metadata"]["ownerReferences"] = {{{"kind", kind}, {"name", "web-1"}}};
+        rig.table.set_pod("a/web", wire::parse_pod(pod.dump()), {});
+        CHECK(rig.kept() == (emptied ? 4 : 7));
+    }
+}
+
+TEST_CASE("node survey: a node whose few replicas would fit elsewhere is named with its cost") {
+    SurveyRig rig;
+    rig.workloads.front().ask = NodeAsk{Replicas{7}, Replicas{7}};
+    const auto priced = [](const std::string&) { return std::optional{2.5}; };
+    CHECK(node_notes(rig.survey(), at_seconds(100.0), priced) ==
+          std::vector<std::string>{
+              "node-a: Kept by replicas with 3 GPUs, which the free and spare GPUs of other "
+              "nodes would hold. Drain it to save 20 an hour."});
+    CHECK(rig.notes().ends_with("Drain it to save 1 node."));
+    json job = wire::deployment_pod("job", "x", 2);
+    job["spec"]["nodeName"] = "node-b";
+    rig.table.set_pod("ml/job", wire::parse_pod(job.dump()), {});
+    CHECK(rig.notes().empty());
+}
+
+TEST_CASE("cluster table: placements that are in use keep their matches when the others go") {
+    SurveyRig rig;
+    rig.set_node("node-a", {{"zone", "1"}});
+    const auto selects = [](int zone) {
+        json pod = wire::deployment_pod("job", "x");
+        pod["spec"]["nodeSelector"] = {{"zone", std::to_string(zone)}};
+        return wire::parse_pod(pod.dump()).value().placement;
+    };
+    ClusterTable& table = rig.table;
+    const auto survey = [&](int first, int last) {
+        table.begin_survey();
+        for (int zone = last; zone >= first; --zone) static_cast<void>(table.position_of(selects(zone)));
+        table.match_placements();
+    };
+    const std::vector<bool>& refuses = table.nodes().at("node-a").refuses;
+    survey(0, 2999);
+    table.begin_survey();
+    CHECK(refuses.size() == 3000);
+    for (const int zone : {1, 2}) static_cast<void>(table.position_of(selects(zone)));
+    table.begin_survey();
+    REQUIRE(refuses.size() == 2);
+    CHECK_FALSE(refuses.at(table.position_of(selects(1))));
+    CHECK(refuses.at(table.position_of(selects(2))));
+}
+
 TEST_CASE("node survey: no order waits for a pod that is past its grace period") {
     SurveyRig rig;
     json job = wire::deployment_pod("job", "a", 5);

@@ -1,10 +1,11 @@
-// Watches all nodes and pods of a cluster, and keeps those with GPUs.
+// Watches all nodes, pods, quotas and priority classes of a cluster, and keeps those that concern GPUs.
 // Runs on the loop's thread. No callback comes after destruction.
 #pragma once
 
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
@@ -29,11 +30,12 @@ private:
         bool listed = false;
         std::optional<TimePoint> stale_since{};
         std::string failure{};
+        bool is_absent = false;  // the API server does not have the resource
 
         [[nodiscard]] bool is_known() const;
     };
     [[nodiscard]] static net::KubeWatch::Callbacks callbacks(
-        Freshness&, std::function<void(const net::KubeObject&)> set,
+        Freshness&, std::string_view rights, std::function<void(const net::KubeObject&)> set,
         std::function<void(const std::set<std::string>&)> keep);
     [[nodiscard]] net::KubeWatchOptions pod_options() const;
 
@@ -42,8 +44,12 @@ private:
     cluster::ClusterTable table_;
     Freshness of_nodes_;
     Freshness of_pods_;
+    Freshness of_quotas_;
+    Freshness of_classes_;
     net::KubeWatch nodes_;
     net::KubeWatch pods_;
+    net::KubeWatch quotas_;
+    net::KubeWatch classes_;
 };
 
 }  // namespace dynaplan::connector

@@ -280,6 +280,7 @@ std::optional<Pod> parse_pod(std::string_view text, const AcceleratorNames& acce
     pod.placement = placement_of(item["spec"], accelerators);
     for (const PodValue& constraint : pod_items(item["spec"]["topologySpreadConstraints"]))
         pod.must_spread = pod.must_spread || pod_text(constraint["whenUnsatisfiable"]) == "DoNotSchedule";
+    if (item["spec"]["priority"].get(pod.priority) != simdjson::SUCCESS) pod.priority = 0;
     pod.group_size =
         parse_exact<std::uint32_t>(pod_text(annotations["leaderworkerset.sigs.k8s.io/size"])).value_or(0);
     pod.deletion_cost = optional_pod_text(annotations[deletion_cost_key]);

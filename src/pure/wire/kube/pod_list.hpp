@@ -54,6 +54,7 @@ struct Pod {
 
     std::string placement;     // what it asks of a node (wire/kube/gpu_node.hpp)
     bool must_spread = false;  // a topology spread constraint is strict
+    std::int64_t priority = 0;
 
     std::string address;
     std::map<std::string, std::int64_t> ports;  // TCP only, by name, or by number if they have none

@@ -19,6 +19,7 @@ GROUPS = {
     "servicemonitors": "monitoring.coreos.com/v1", "prometheusrules": "monitoring.coreos.com/v1", WORKERS: "nvidia.com/v1alpha1",
     "storageclasses": "storage.k8s.io/v1", "nodepools": "karpenter.sh/v1", "kwoknodeclasses": "karpenter.kwok.sh/v1alpha1",
     "statefulsets": "apps/v1", "horizontalpodautoscalers": "autoscaling/v2", "leaderworkersets": "leaderworkerset.x-k8s.io/v1",
+    "priorityclasses": "scheduling.k8s.io/v1",
     **dict.fromkeys(("clusterroles", "clusterrolebindings"), "rbac.authorization.k8s.io/v1"),
     **dict.fromkeys(("clusterqueues", "localqueues", "resourceflavors"), "kueue.x-k8s.io/v1beta2"),
     **dict.fromkeys(("deviceclasses", "resourceslices", "resourceclaims", "resourceclaimtemplates"), "resource.k8s.io/v1"),
@@ -26,7 +27,7 @@ GROUPS = {
 }
 CLUSTER_SCOPED = {"namespaces", "nodes", "customresourcedefinitions", "clusterroles", "clusterrolebindings", "clusterqueues",
                   "resourceflavors", "mutatingwebhookconfigurations", "validatingwebhookconfigurations", "deviceclasses", "resourceslices",
-                  "nodepools", "kwoknodeclasses", "storageclasses", "persistentvolumes"}
+                  "nodepools", "kwoknodeclasses", "storageclasses", "persistentvolumes", "priorityclasses"}
 CONNECTION_ERRORS = (OSError, http.client.HTTPException)
 
 

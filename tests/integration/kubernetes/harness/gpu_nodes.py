@@ -212,6 +212,14 @@ class PeakCase(ModelsCase):
         until(lambda: self.gpu_nodes.objects.keys() == self.layout().keys(), "the empty nodes are gone")
         return len(self.gpu_nodes.objects)
 
+    def show_the_capacity(self) -> None:
+        """Until engines have run several requests at once, their capacity is a guess, which can ask for replicas at this utilization."""
+        for name, replicas in self.desired().items():
+            self.set_rate(name, PEAK_RPS * replicas)
+        self.wait_ticks(SETTLING_TICKS)
+        for name in self.desired():
+            self.set_rate(name, VALLEY_RPS * MODELS[name].valley)
+
     def rise(self) -> None:
         for name, model in MODELS.items():
             self.set_rate(name, PEAK_RPS * model.peak)

@@ -47,7 +47,7 @@ annotations:
 {{- range include "dynaplan.fleets" . | fromJsonArray -}}
   {{- $watchesNodes = or $watchesNodes (include "dynaplan.isTrue" (get .settings "kubernetes.watch_nodes")) -}}
 {{- end -}}
-{{- if include "dynaplan.isTrue" (get $settings "kubernetes.whole_nodes") }}nodes, pods{{ else if $watchesNodes }}nodes{{ end -}}
+{{- if include "dynaplan.isTrue" (get $settings "kubernetes.whole_nodes") }}nodes, pods, resourcequotas, priorityclasses{{ else if $watchesNodes }}nodes{{ end -}}
 {{- end }}
 
 {{/* OpenShift assigns the IDs from the namespace's range, and refuses a pod with the chart's defaults. Other IDs stay. */}}

@@ -9,8 +9,13 @@ metadata:
   {{- toYaml $metadata | nindent 2 }}
 rules:
   - apiGroups: [""]
-    resources: [{{ $resources }}]
+    resources: [{{ trimSuffix ", priorityclasses" $resources }}]
     verbs: [list, watch]
+  {{- if contains "priorityclasses" $resources }}
+  - apiGroups: [scheduling.k8s.io]
+    resources: [priorityclasses]
+    verbs: [list, watch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
