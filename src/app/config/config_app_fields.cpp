@@ -213,7 +213,7 @@ std::vector<AppField> bus_rows() {
             "discovery", "backend", {.environment = "DYN_DISCOVERY_BACKEND"},
             "How workers are discovered. engines: from their FPMs. static: from discovery.workers, or "
             "worker_id in bus.endpoints. file, etcd, kubernetes: from Dynamo's registrations. ETCD_ENDPOINTS "
-            "or environment: virtual selects etcd if no bus is configured."),
+            "or environment: virtual usually selects etcd."),
         row<&C::discovery, &DiscoveryConfig::path>(
             "discovery", "path", {.environment = "DYN_FILE_KV"},
             "Root directory of the file backend. null: dynamo_store_kv in the temporary directory."),

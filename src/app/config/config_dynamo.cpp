@@ -64,10 +64,14 @@ private:
             if (is_dynamo_discovery(config_.discovery.backend)) use_event_plane(origin("discovery.backend"));
             return;
         }
-        // These buses work without discovery, and their engines need not register in etcd.
+        // These buses work without discovery, and their engines need not register in etcd. But a planner for
+        // VirtualConnector clients has an etcd, whatever its bus is.
+        const bool has_clients = is_virtual() && sign_of_file_store().empty() &&
+                                 (!written("decisions.store") || config_.decisions.store == StoreKind::etcd);
         const bool standalone_bus = config_.bus.transport == Transport::nats || config_.bus.broker;
         const bool by_variable = has_variable("ETCD_ENDPOINTS");
-        if (names_bus() || !(by_variable || (is_virtual() && !standalone_bus))) return;
+        const bool by_bus = !names_bus() && (by_variable || (is_virtual() && !standalone_bus));
+        if (!has_clients && !by_bus) return;
         config_.discovery.backend = DiscoveryBackend::etcd;
         loaded_.origins["discovery.backend"] = etcd_origin();
         use_event_plane(etcd_origin());
@@ -78,24 +82,28 @@ private:
     }
     [[nodiscard]] bool names_bus() const {
         return (written("bus.transport") && config_.bus.transport == Transport::nats) ||
-               (written("bus.broker") && config_.bus.broker) || !config_.bus.endpoints.empty();
+               (written("bus.broker") && config_.bus.broker);
     }
     [[nodiscard]] Origin etcd_origin() const {
         return has_variable("ETCD_ENDPOINTS") ? variable_origin("ETCD_ENDPOINTS") : origin("environment");
     }
 
     // Switching stores would restart the decision ids, so any sign that the file store is in use keeps it.
-    [[nodiscard]] std::string reason_for_file_store() const {
+    [[nodiscard]] std::string sign_of_file_store() const {
         const std::string file = config_.decisions.path + "/decisions";
         std::error_code ignored;
         if (std::filesystem::exists(file, ignored)) return excerpt(file) + " exists";
         if (written("decisions.path")) return "decisions.path is set";
-        if (loaded_.share) return "the configuration has `deployments`";
+        return loaded_.share ? "the configuration has `deployments`" : "";
+    }
+
+    [[nodiscard]] std::string reason_for_file_store() const {
+        if (std::string sign = sign_of_file_store(); !sign.empty()) return sign;
         // Without the variable, only discovery shows that there is an etcd.
         if (has_variable("ETCD_ENDPOINTS")) return "";
         if (config_.discovery.backend != DiscoveryBackend::etcd || !config_.scrape.targets.empty())
             return "ETCD_ENDPOINTS is not set and workers are not discovered in etcd";
-        return names_bus() ? "ETCD_ENDPOINTS is not set and the configuration names a bus" : "";
+        return config_.bus.endpoints.empty() ? "" : "ETCD_ENDPOINTS is not set and bus.endpoints is";
     }
 
     void infer_store() {

@@ -63,6 +63,7 @@ public:
         take_rest();
         apply_dynamo_rules(request_.environment, gathered_, out_);
         add_workload_targets(out_.config);
+        count_unknown_gpus();
         check_rest();
         warn();
         warn_gpu_types();
@@ -221,7 +222,6 @@ private:
         planner.advisory = planner.advisory || planner.measure_only;
         out_.config.planner = planner;
         take_pools(gathered_, out_.config);
-        for (const Problem& p : find_problems(out_.config.planner)) problem(p.field, p.message);
     }
 
     void take_rest() {
@@ -265,6 +265,7 @@ private:
 
     void check_rest() {
         const AppConfig& c = out_.config;
+        for (const Problem& p : find_problems(c.planner)) problem(p.field, p.message);
         if (c.deployment.environment == DeployedBy::global_planner &&
             !c.deployment.global_planner_namespace) {
             problem("global_planner_namespace", "is required by environment global-planner");
@@ -384,19 +385,28 @@ private:
         if (out_.config.deployment.load_metric_samples != standard.load_metric_samples) {
             say("load_metric_samples", "has no effect");
         }
-        if (request_.config && p.max_gpu_budget >= 0) warn_gpu_counts(p);
     }
 
-    void warn_gpu_counts(const PlannerConfig& p) {
-        if (out_.config.deployment.environment != DeployedBy::virtual_connector) return;
-        for (const Role role : all_roles) {
-            if (!has_role(p.mode, role) || knows_gpus(p, role) || scales_workloads(out_.config)) continue;
-            out_.warnings.push_back(
-                line_of({place_, 0,
-                         std::string{to_string(role)} + "_engine_num_gpu: is not set; " +
-                             (p.pools.empty() ? "the GPU budget is not enforced"
-                                              : "a replica of a pool without gpus counts as 1 GPU") +
-                             (out_.config.scrape.targets.empty() ? " until the engines provide it" : "")}));
+    // A budget that was set holds, also if nothing tells the GPUs of a replica. The default one then does
+    // not, because it would take replicas from a fleet whose operator has never asked for a limit.
+    void count_unknown_gpus() {
+        PlannerConfig& p = out_.config.planner;
+        const bool is_virtual = out_.config.deployment.environment == DeployedBy::virtual_connector;
+        if (!is_virtual || p.max_gpu_budget < 0 || scales_workloads(out_.config)) return;
+        // A command that brings its own traffic also knows its fleet, and a shared budget needs the real
+        // count.
+        const bool assumes = find("max_gpu_budget") != nullptr && !request_.traffic_source && !out_.share;
+        for (const Role role : roles_in(p.mode)) {
+            if (knows_gpus(p, role)) continue;
+            const char* effect = "the GPU budget is not enforced";
+            if (!p.pools.empty()) {
+                effect = "a replica of a pool without gpus counts as 1 GPU";
+            } else if (assumes) {
+                effect = "a replica counts as 1 GPU";
+                (role == Role::prefill ? p.prefill_engine_num_gpu : p.decode_engine_num_gpu) = 1;
+            }
+            const std::string text = std::string{to_string(role)} + "_engine_num_gpu: is not set; " + effect;
+            if (request_.config) out_.warnings.push_back(line_of({place_, 0, text}));
         }
     }
 

@@ -68,7 +68,12 @@ TEST_CASE("dynamo: a virtual environment uses the local etcd unless it works wit
     const std::string written = R"("environment": "virtual")";
     for (const LoadedConfig& loaded :
          {load_fields(written), load_fields(written, "DYN_DISCOVERY_BACKEND", "etcd"),
-          load_fields(written, "DYN_EVENT_PLANE", "zmq")}) {
+          load_fields(written, "DYN_EVENT_PLANE", "zmq"), load_fields(written, "DYN_EVENT_PLANE", "nats"),
+          load_fields(written + R"(, "bus.transport": "nats")"),
+          with_etcd(written + R"(, "bus.transport": "nats")"),
+          load_fields(written + R"(, "bus.transport": "nats", "discovery.backend": "etcd")"),
+          load_fields(written + R"(, "bus.broker": "xsub=tcp://h:1,xpub=tcp://h:2")"),
+          load_fields(written, "DYN_ZMQ_BROKER_URL", "xsub=tcp://h:1,xpub=tcp://h:2")}) {
         CHECK(loaded.config.discovery.backend == DiscoveryBackend::etcd);
         CHECK(loaded.config.bus.plane == Plane::event);
         CHECK(loaded.config.decisions.store == StoreKind::etcd);
@@ -76,23 +81,33 @@ TEST_CASE("dynamo: a virtual environment uses the local etcd unless it works wit
     }
     const auto with = [&](const std::string& fields) { return load_fields(written + ", " + fields); };
     for (const LoadedConfig& loaded :
-         {with(R"("bus.endpoints": ["tcp://h:1"])"), with(R"("bus.transport": "nats")"),
-          with(R"("bus.broker": "xsub=tcp://h:1,xpub=tcp://h:2")"),
-          with(R"("scrape.targets": ["http://h:1/metrics"])"),
-          load_fields(written, "DYN_EVENT_PLANE", "nats"),
-          load_fields(written, "DYN_DISCOVERY_BACKEND", "file"),
-          load_fields(written, "DYN_ZMQ_BROKER_URL", "xsub=tcp://h:1,xpub=tcp://h:2")}) {
+         {with(R"("bus.endpoints": ["tcp://h:1"])"), with(R"("scrape.targets": ["http://h:1/metrics"])"),
+          load_fields(written, "DYN_DISCOVERY_BACKEND", "file")}) {
         CHECK(loaded.config.discovery.backend != DiscoveryBackend::etcd);
         CHECK(loaded.config.decisions.store == StoreKind::file);
         CHECK(any_has(loaded.warnings, "VirtualConnector clients do not see them"));
     }
-    for (const char* fields : {R"("decisions.path": "state")", R"("decisions.store": "file")",
-                               R"("discovery.backend": "etcd", "bus.transport": "nats")"})
+    for (const char* fields : {R"("decisions.path": "state")", R"("decisions.store": "file")"}) {
         CHECK(with(fields).config.decisions.store == StoreKind::file);
+        CHECK(with(fields + std::string{R"(, "bus.transport": "nats")"}).config.discovery.backend ==
+              DiscoveryBackend::engines);
+    }
     const LoadedConfig global = with(R"("scale_requests.enabled": true)");
     CHECK(global.config.discovery.backend == DiscoveryBackend::engines);
     CHECK(global.config.decisions.store == StoreKind::file);
     CHECK_FALSE(any_has(global.warnings, "VirtualConnector"));
+}
+
+TEST_CASE("dynamo: under a budget that was set, a replica of unknown size counts as 1 GPU") {
+    const auto gpus = [](const std::string& fields) {
+        return load_fields(fields).config.planner.decode_engine_num_gpu;
+    };
+    CHECK(gpus(R"("max_gpu_budget": 8)") == 1);
+    CHECK(gpus(R"("max_gpu_budget": 8, "decode_engine_num_gpu": 4)") == 4);
+    for (const char* fields :
+         {"", R"("max_gpu_budget": -1)", R"("max_gpu_budget": 8, "environment": "kubernetes")"})
+        CHECK_FALSE(gpus(fields));
+    CHECK_FALSE(load_fields(R"("mode": "agg", "max_gpu_budget": 2, "min_endpoint": 3)").ok());
 }
 
 TEST_CASE("dynamo: the scale interval must divide the intervals in use") {
