@@ -114,6 +114,10 @@ void KubeBackend::watch(boost::asio::io_context& io, net::KubeClient& client, Wa
             entry.trouble.clear();
             tell_state();
         };
+    callbacks.on_resumed = [this, &entry] {
+        entry.trouble.clear();
+        tell_state();
+    };
     callbacks.on_stale = [this, &entry](const net::KubeFailure& why) {
         entry.trouble = why.message;
         tell_state();

@@ -39,6 +39,7 @@ net::KubeWatch::Callbacks ClaimWatch::callbacks() {
         for (const net::KubeObject& claim : listing) put(claim);
     };
     callbacks.on_delete = [this](const std::string& name) { claims_.erase(name); };
+    callbacks.on_resumed = [this] { problem_.clear(); };
     callbacks.on_stale = [this](const net::KubeFailure& why) {
         problem_ =
             "ResourceClaims cannot be read, so their GPUs are not counted; allow list and watch on "

@@ -107,6 +107,7 @@ net::KubeWatch::Callbacks ClusterWatch::callbacks(Freshness& freshness, std::str
     };
     callbacks.on_delete = [set](const std::string& name) { set({name, ""}); };
     callbacks.on_put = std::move(set);
+    callbacks.on_resumed = [&freshness] { freshness = {true}; };
     callbacks.on_stale = [&freshness, rights](const net::KubeFailure& why) {
         freshness.stale_since = freshness.stale_since.value_or(uptime());
         freshness.failure = why.message;

@@ -87,6 +87,7 @@ net::KubeWatch::Callbacks ManagedWatch::callbacks_for(Collection& collection) {
     };
     callbacks.on_put = [this, &collection](const net::KubeObject& object) { put(collection, object); };
     callbacks.on_delete = [this, &collection](const std::string& name) { erase(collection, name); };
+    callbacks.on_resumed = [&collection] { collection.failure.clear(); };
     callbacks.on_stale = [this, &collection](const net::KubeFailure& why) { take_failure(collection, why); };
     return callbacks;
 }

@@ -94,6 +94,10 @@ net::KubeWatch::Callbacks ModelWatch::pod_callbacks(Selection& selection) {
         selection.pods.erase(name);
         callbacks_.on_pods();
     };
+    callbacks.on_resumed = [this, &selection] {
+        selection.stale_since.reset();
+        callbacks_.on_pods();
+    };
     callbacks.on_stale = [this, &selection](const net::KubeFailure& why) { take_failure(selection, why); };
     callbacks.on_polling = [this](const std::string& why) {
         warn_once("polling",

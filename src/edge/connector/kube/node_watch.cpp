@@ -52,6 +52,7 @@ net::KubeWatch::Callbacks NodeWatch::callbacks() {
             notices_.erase(oldest);
         deleted_.pop_front();
     };
+    callbacks.on_resumed = [] {};
     callbacks.on_stale = [this](const net::KubeFailure& why) {
         if (std::exchange(warned_, true)) return;
         const bool forbidden = why.status == net::http_status::forbidden;

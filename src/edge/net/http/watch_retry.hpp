@@ -61,10 +61,10 @@ protected:
         wait(delay, [](Watch& self) { self.begin_round(); });
     }
 
-    void retry_with_backoff() {
+    void retry_with_backoff(void (*then)(Watch&) = [](Watch& self) { self.begin_round(); }) {
         end_round();
         stale = true;
-        relist_after(backoff_.next().value_or(max_delay_));
+        wait(backoff_.next().value_or(max_delay_), then);
     }
 
     void reset_backoff() { backoff_.reset(); }

@@ -85,6 +85,7 @@ public:
             on_end(tl::unexpected{KubeFailure{status, why}});
         };
         HttpClient::Stream& stream = exchange.handlers;
+        stream.on_open = std::move(lines.on_open);
         stream.on_line = std::move(lines.on_line);
         stream.silence_max = lines.silence_max;
         stream.on_end = [weak = weak_from_this(), call,

@@ -70,6 +70,7 @@ public:
         std::function<void(std::string_view)> on_line;
         std::function<void(KubeResult<void>)> on_end;  // once; no error when the server ended it in order
         std::chrono::milliseconds silence_max{0};
+        std::function<void()> on_open{};  // the server has accepted the request
     };
     using StreamId = HttpClient::CallId;
     StreamId stream(const wire::KubeCall&, Lines);

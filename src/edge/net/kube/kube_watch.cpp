@@ -20,6 +20,9 @@ constexpr int page_size = 50;
 // Between a watch and the next one, for a server that ends each at once.
 constexpr std::chrono::milliseconds pause{100};
 
+// After so long, the API server has dropped the changes since the break.
+constexpr std::chrono::minutes resumable_for{5};
+
 std::string text_of(const json& object, const char* group, const char* name) {
     const auto part = object.find(group);
     if (part == object.end() || !part->is_object()) return {};
@@ -46,6 +49,8 @@ private:
     void start_listing() {
         listed_.clear();
         watching_since_.reset();
+        broken_since_.reset();
+        resumed_from_.reset();
         list({});
     }
 
@@ -114,17 +119,19 @@ private:
         const std::string seconds = std::to_string(options_.watch_for.count());
         KubeClient::Lines lines;
         lines.on_line = guarded<std::string_view>([](Impl& self, std::string_view line) { self.take(line); });
+        lines.on_open = [open = guarded<bool>([](Impl& self, bool) { self.opened(); })] { open(true); };
         lines.silence_max = options_.watch_for + std::chrono::seconds{15};
         lines.on_end = guarded<KubeResult<void>>([](Impl& self, const KubeResult<void>& end) {
             self.watch_.reset();
             if (end) {
                 self.polling = false;
+                self.resumed_from_.reset();
                 self.reset_backoff();
                 self.wait(pause, [](Impl& i) { i.watch(); });
             } else if (end.error().status == http_status::forbidden) {
                 self.poll(end.error().message);
             } else {
-                self.broken(end.error());
+                self.broken(end.error(), self.may_resume(end.error()));
             }
         });
         watch_ = client_.stream(call("watch", "watch=1&allowWatchBookmarks=true&timeoutSeconds=" + seconds +
@@ -166,9 +173,33 @@ private:
         return {status, client_.server() + options_.path + ": " + what};
     }
 
-    void broken(const KubeFailure& why) {
+    void opened() {
+        has_watched_ = true;
+        if (!std::exchange(broken_since_, std::nullopt)) return;
+        stale = false;
+        resumed_from_ = version_;
+        watching_since_ = std::chrono::steady_clock::now();
+        callbacks_.on_resumed();
+    }
+
+    [[nodiscard]] bool may_resume(const KubeFailure& why) const {
+        const auto now = std::chrono::steady_clock::now();
+        if (!callbacks_.on_resumed || now - broken_since_.value_or(now) > resumable_for) return false;
+        if (why.status == http_status::too_many_requests) return true;
+        // A proxy may let no watch through, and an event that cannot be read would break each one.
+        const bool is_away = why.status == 0 || why.status == http_status::unavailable;
+        return is_away && has_watched_ && resumed_from_ != version_;
+    }
+
+    void broken(const KubeFailure& why, bool resumes = false) {
         const auto since = std::exchange(watching_since_, std::nullopt);
-        retry_with_backoff();
+        if (resumes) {
+            resumed_from_.reset();
+            broken_since_ = broken_since_.value_or(std::chrono::steady_clock::now());
+            retry_with_backoff([](Impl& self) { self.watch(); });
+        } else {
+            retry_with_backoff();
+        }
         if (!since || std::chrono::steady_clock::now() - *since < options_.routine_after)
             callbacks_.on_stale(why);
     }
@@ -183,6 +214,9 @@ private:
     std::string version_;  // where a watch goes on
     std::vector<KubeObject> listed_;
     std::optional<std::chrono::steady_clock::time_point> watching_since_;
+    std::optional<std::chrono::steady_clock::time_point> broken_since_;  // while it tries to resume
+    std::optional<std::string> resumed_from_;  // of the open watch, if a break came before it
+    bool has_watched_ = false;
     std::optional<KubeClient::StreamId> watch_;
 };
 

@@ -1,10 +1,11 @@
 // What objects of one kind there are in a namespace, and what becomes of them: all of them first, then every
 // change (event-plane specification 7.8).
 //
-// A watch that the server ends in order, as it does every minute, goes on where it was. After any other
-// break, and when the server no longer knows that place (410), everything is listed again and handed over as
-// a whole: what is not in it is gone. Between a break and the next listing it is stale: what was handed over
-// last may be old. Where the role allows to list but not to watch, it lists every `poll_every` instead.
+// A watch that the server ends in order, as it does every minute, goes on where it was. With
+// `on_resumed`, so does one whose server was away or overloaded, since a list would only add to its load.
+// After any other break, and when the server no longer knows that place (410), everything is listed again and
+// handed over as a whole: what is not in it is gone. From a break until then it is stale: what was handed
+// over last may be old. Where the role allows to list but not to watch, it lists every `poll_every` instead.
 //
 // The loop's thread only; the client must outlive it. Callbacks come from the loop. After stop(), or when it
 // is destroyed (a callback may do either), no callback comes any more.
@@ -34,7 +35,7 @@ struct KubeWatchOptions {
     std::string label_selector{};
     BackoffOptions backoff{.first = std::chrono::milliseconds{250}, .max = std::chrono::milliseconds{5'000}};
     std::chrono::milliseconds poll_every{10'000};
-    // The break of a watch that has run this long is routine, and is told only if the next listing fails.
+    // The break of a watch that has run this long is routine, and is told only if the next attempt fails.
     std::chrono::milliseconds routine_after{5'000};
     std::chrono::seconds watch_for{
         60};  // then the server is to end the watch; a dead peer is noticed soon after
@@ -55,7 +56,8 @@ public:
         // An error event of a watch has the status that it states.
         std::function<void(const KubeFailure&)> on_stale;
         std::function<void(const std::string& why)>
-            on_polling{};  // after each listing that cannot be watched
+            on_polling{};                    // after each listing that cannot be watched
+        std::function<void()> on_resumed{};  // it is no longer stale, without a listing
     };
 
     // `random` gives a number in [0, 1), for the spread of the delays.

@@ -190,6 +190,7 @@ struct WatchRig {
         callbacks.on_put = [this](const KubeObject& object) { ++names[object.name]; };
         callbacks.on_delete = [this](const std::string& name) { names.erase(name); };
         callbacks.on_stale = [this](const KubeFailure& why) { stale.push_back(why); };
+        callbacks.on_resumed = [this] { ++resumed; };
         watch = std::make_unique<KubeWatch>(
             loop, client, options, [] { return 0.0; }, std::move(callbacks));
         watch->start();
@@ -200,6 +201,7 @@ struct WatchRig {
     KubeHost host;
     KubeClient client;
     int listings = 0;
+    int resumed = 0;
     std::map<std::string, int> names;
     std::vector<KubeFailure> stale;
     std::unique_ptr<KubeWatch> watch;
@@ -246,6 +248,37 @@ TEST_CASE("Kubernetes watch: a place that the server has forgotten is listed ane
     CHECK_FALSE(rig.names.contains("old"));
     CHECK(rig.stale.front().status == 410U);
     CHECK(rig.stale.front().message.find("too old") != std::string::npos);
+}
+
+TEST_CASE("Kubernetes watch: it goes on without a list when the server was overloaded or away") {
+    for (const KubeHost::Answer& refused :
+         {KubeHost::Answer{429}, KubeHost::Answer{503}, KubeHost::Answer{.silent = true}}) {
+        bool works = true;
+        WatchRig rig{[&](const KubeHost::Request& request) {
+            if (is_watch(request)) return works ? KubeHost::Answer{.watch = true} : refused;
+            return KubeHost::Answer{200, R"({"metadata":{"resourceVersion":"7"},"items":null})"};
+        }};
+        REQUIRE(rig.comes([&] { return rig.host.watches.size() == 1; }));
+        works = false;
+        rig.host.watches[0]->send(event("ADDED", item("a", 8)));
+        REQUIRE(rig.comes([&] { return rig.names.contains("a"); }));
+        rig.host.watches[0]->hang_up();
+        REQUIRE(rig.comes([&] { return !rig.stale.empty(); }));
+        CHECK(rig.watch->stale());
+        works = true;
+        REQUIRE(rig.comes([&] { return rig.resumed == 1; }));
+        CHECK(rig.watch->watching());
+        CHECK(rig.host.requests.back().target.find("resourceVersion=8") != std::string::npos);
+        CHECK(rig.listings == 1);
+    }
+}
+
+TEST_CASE("Kubernetes watch: behind a proxy that lets no watch through, lists keep it up to date") {
+    WatchRig rig{[&](const KubeHost::Request& request) {
+        if (is_watch(request)) return KubeHost::Answer{503};
+        return KubeHost::Answer{200, R"({"metadata":{"resourceVersion":"7"},"items":null})"};
+    }};
+    CHECK(rig.comes([&] { return rig.listings > 2; }));
 }
 
 TEST_CASE("Kubernetes watch: a routine break is told only if the next listing fails") {
