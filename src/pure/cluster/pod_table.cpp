@@ -112,6 +112,11 @@ Gpus PodTable::Replica::needed(Gpus each) const {
 
 Replicas PodTable::ready() const { return Replicas{std::ranges::count(replicas_, true, &Replica::ready)}; }
 
+Replicas PodTable::leaving(Replicas staying) const {
+    const Replicas terminating{std::ranges::count(replicas_, true, &Replica::terminating)};
+    return terminating + std::max(Replicas{0}, Replicas{std::ssize(replicas_)} - terminating - staying);
+}
+
 std::optional<Gpus> PodTable::largest_replica() const {
     std::optional<Gpus> largest;
     for (const Replica& replica : replicas_) {

@@ -48,6 +48,8 @@ public:
     // False for a kind of workload whose replicas may have several pods that no label joins.
     [[nodiscard]] bool knows_replicas() const { return knows_replicas_; }
     [[nodiscard]] Replicas ready() const;
+    // Those that terminate, and the others beyond `staying`.
+    [[nodiscard]] Replicas leaving(Replicas staying) const;
     // The GPUs of the largest replica that is not terminating. Empty if none requests any.
     [[nodiscard]] std::optional<Gpus> largest_replica() const;
 

@@ -69,7 +69,7 @@ InventoryRead PoolInventory::update(Sources sources) {
         read.ready =
             has_ready_count(sources.graph, pool) ? std::optional{Replicas{pool.serving}} : std::nullopt;
         read.rolling = is_rolling(sources.graph, pool);
-        add_gpus(pool, sources.unix_time, read);
+        add_gpus(pool, sources, read);
         add_obstacles(pool, sources, read);
         add_warnings(pool, sources.now);
         if (table_) warn_of_stuck_pods(pool, *table_, sources.unix_time);
@@ -77,7 +77,7 @@ InventoryRead PoolInventory::update(Sources sources) {
         wire::GraphPool gone = last_found_.value_or(wire::GraphPool{});
         gone.replicas = gone.serving = gone.terminating = 0;
         read_pods(gone, sources);
-        add_gpus(gone, sources.unix_time, read);
+        add_gpus(gone, sources, read);
         // Beside other pools, it counts as out of stock, so that they stand in.
         if (!sources.role_found) expected_ = Replicas{0};
         read.missing = !sources.role_found;
@@ -109,11 +109,20 @@ void PoolInventory::read_gpu_types() {
     }
 }
 
-void PoolInventory::add_gpus(const wire::GraphPool& pool, TimePoint unix_time, InventoryRead& read) const {
+void PoolInventory::add_gpus(const wire::GraphPool& pool, const Sources& sources, InventoryRead& read) {
     read.terminating = Replicas{pool.terminating};
     if (!table_ || !table_->knows_replicas()) return;
     const Replicas expected{pool.replicas};
-    const PodTable::Division division = table_->divide(expected, Replicas{pool.serving}, each(), unix_time);
+    PodTable::Division division = table_->divide(expected, Replicas{pool.serving}, each(), sources.unix_time);
+    // The list of pods may lag behind the status. If they differ for longer, it is the status that is old.
+    constexpr Seconds longest_lag{30.0};
+    const Replicas unlisted = read.terminating - table_->leaving(std::max(expected, Replicas{pool.serving}));
+    unlisted_since_ =
+        unlisted > Replicas{0} ? std::optional{unlisted_since_.value_or(sources.now)} : std::nullopt;
+    if (unlisted_since_ && sources.now - *unlisted_since_ < longest_lag) {
+        division.surplus = division.surplus + unlisted;
+        division.surplus_gpus = division.surplus_gpus + unlisted * each();
+    }
     read.terminating = division.surplus;
     if (division.expected_gpus != expected * each()) read.expected_gpus = division.expected_gpus;
     if (division.surplus_gpus != division.surplus * each()) read.terminating_gpus = division.surplus_gpus;

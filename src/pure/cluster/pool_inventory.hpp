@@ -64,7 +64,7 @@ private:
     void read_pods(const wire::GraphPool&, Sources&);
     [[nodiscard]] wire::GraphPool counted_by_pods(wire::GraphPool) const;
     void read_gpu_types();
-    void add_gpus(const wire::GraphPool&, TimePoint unix_time, InventoryRead&) const;
+    void add_gpus(const wire::GraphPool&, const Sources&, InventoryRead&);
     void add_obstacles(const wire::GraphPool&, const Sources&, InventoryRead&);
     void add_warnings(const wire::GraphPool&, TimePoint now);
     void warn_of_pods(const wire::GraphPool&, const PodTable&);
@@ -81,6 +81,8 @@ private:
     bool selector_works_ = false;  // it has found the pods of ready replicas
     PendingPods pending_;
     ScaleHistory history_;
+    std::optional<TimePoint>
+        unlisted_since_;  // the status has had replicas that leave, and the table has not
     std::optional<TimePoint> unallocated_since_;
     std::optional<TimePoint> contradicted_since_;  // some pod, by its engine
     std::vector<wire::Obstacle> obstacles_;

@@ -141,10 +141,26 @@ TEST_CASE("pod table: pods that wait to be replaced do not count twice") {
     CHECK(rig.read().terminating == Replicas{3});
 }
 
+TEST_CASE("pod table: replicas that only the status shows to terminate hold their GPUs, for a while") {
+    InventoryRig rig;
+    rig.pool.replicas = rig.pool.serving = rig.pool.terminating = 2;
+    CHECK(rig.read().terminating == Replicas{2});
+    rig.pods[3]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
+    CHECK(rig.read().terminating == Replicas{2});
+    rig.pods.resize(2);
+    CHECK(rig.read().terminating == Replicas{2});
+    rig.now += Seconds{20.0};
+    CHECK(rig.read().terminating == Replicas{2});
+    SUBCASE("the status follows") { rig.pool.terminating = 0; }
+    SUBCASE("the status is old") { rig.now += Seconds{20.0}; }
+    CHECK(rig.read().terminating == Replicas{0});
+}
+
 TEST_CASE("pod table: a pod that terminates past its grace period is named, and holds no budget") {
     InventoryRig rig;
     rig.pods[0]["metadata"]["deletionTimestamp"] = "1970-01-01T00:16:40Z";
     rig.pool.replicas = rig.pool.serving = 3;
+    rig.pool.terminating = 1;
     rig.now += Seconds{30.0};
     CHECK(rig.read().terminating == Replicas{1});
     CHECK(rig.warnings().empty());

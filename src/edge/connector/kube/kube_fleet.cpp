@@ -204,10 +204,18 @@ void KubeFleet::report(const std::string& text) {
     work_->report += (work_->report.empty() ? "" : ", ") + text;
 }
 
+// For a workload that was read before the count was written. Its surplus replicas have yet to terminate.
+void KubeFleet::take_count(wire::GraphPool& pool, Replicas count) {
+    pool.replicas = count.count();
+    if (!pool.scale || pool.has_old_replicas || pool.serving <= pool.replicas) return;
+    pool.terminating += pool.serving - pool.replicas;
+    pool.updated = pool.serving = pool.replicas;
+}
+
 void KubeFleet::note(const cluster::PoolChange& change) {
     requested_[change.pool] = {change.to, Clock::now()};
     for (wire::GraphPool& pool : last_->pools) {
-        if (pool.name == change.pool) pool.replicas = change.to.count();
+        if (pool.name == change.pool) take_count(pool, change.to);
     }
     Part* part = part_of(change);
     if (part != nullptr) part->inventory.history().written(change.from, change.to, uptime());

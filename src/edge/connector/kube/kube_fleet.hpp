@@ -205,6 +205,7 @@ private:
 
     void write();
     void answered(unsigned status, const std::string& message);
+    static void take_count(wire::GraphPool&, Replicas);
     void note(const cluster::PoolChange&);
     void report(const std::string&);
     void fail(const std::string& why);

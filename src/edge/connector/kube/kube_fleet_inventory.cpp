@@ -124,7 +124,7 @@ void KubeFleet::keep_requested(Clock::time_point read_started) {
         const auto asked = requested_.find(pool.name);
         if (asked == requested_.end()) continue;
         if (pool.scale) {  // the write takes effect at once, so only an earlier read can miss it
-            if (read_started < asked->second.at) pool.replicas = asked->second.replicas.count();
+            if (read_started < asked->second.at) take_count(pool, asked->second.replicas);
             continue;
         }
         const bool arrived = pool.replicas == asked->second.replicas.count();

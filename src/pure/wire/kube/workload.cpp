@@ -97,7 +97,7 @@ void read_workload_status(const ApiResource& resource, const json& status, Graph
     pool.updated = pool.has_old_replicas ? updated : pool.serving;
     // A Deployment counts its terminating pods apart, and the other kinds among their replicas.
     constexpr std::int64_t most = 1'000'000;
-    const std::int64_t surplus = total - std::max(pool.replicas, pool.serving);
+    const std::int64_t surplus = std::max(total, ready.value_or(0)) - std::max(pool.replicas, pool.serving);
     pool.terminating =
         std::clamp<std::int64_t>(count_at(status, {"terminatingReplicas"}).value_or(0), 0, most) +
         std::clamp<std::int64_t>(surplus, 0, most);

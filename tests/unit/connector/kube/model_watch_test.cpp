@@ -83,6 +83,7 @@ struct WatchRig {
                 has("apps")
                     ? R"({"groupVersion":"apps/v1","resources":[{"name":"deployments","kind":"Deployment","namespaced":true},{"name":"deployments/scale"}]})"
                     : "{}"};
+        if (hangs) return {.silent = true};
         if (deleted) return {404, R"({"message":"deployments.apps \"chat\" not found"})"};
         return {
             200,
@@ -105,11 +106,13 @@ struct WatchRig {
 
     bool may_watch;
     bool deleted = false;
+    bool hangs = false;  // a read of the workload
     std::vector<nlohmann::json> pods = std::vector(1, wire::deployment_pod("chat", "a"));
     std::vector<std::string> watch_targets;
     boost::asio::io_context loop;
     KubeHost host{loop, [this](const KubeHost::Request& request) {
                       KubeHost::Answer given = answer(request.target);
+                      hangs = hangs || request.method == "PATCH";
                       if (given.watch) watch_targets.push_back(request.target);
                       return given;
                   }};
@@ -129,6 +132,18 @@ TEST_CASE("model watch: while nothing changes, the inventory is told without a r
     rig.until([&] { return rig.held() == 3; });
     CHECK(rig.host.requests.size() == requests);
     CHECK(rig.remarks.empty());
+}
+
+TEST_CASE("model watch: a removed replica holds its GPUs until the workload has been read again") {
+    WatchRig rig{false};
+    port::FleetOrder order;
+    order.targets = {{Role::decode, Replicas{0}, {}}};
+    bool applied = false;
+    rig.fleet->apply(order, [&applied](const port::FleetOutcome&) { applied = true; });
+    rig.until([&applied] { return applied; });
+    rig.pods.clear();
+    rig.until([&rig] { return rig.held() == 0; });
+    CHECK(rig.told.back().terminating == Replicas{1});
 }
 
 TEST_CASE("model watch: a deleted workload is missing until it returns") {
