@@ -65,6 +65,8 @@ public:
     }
     void share_schedules(const std::string& text) override { behind_->share_schedules(text); }
     void set_candidate(bool candidate) override { behind_->set_candidate(candidate); }
+    void follow_advisory() override { behind_->follow_advisory(); }
+    [[nodiscard]] bool only_follows() const override { return behind_->only_follows(); }
     void stop(std::function<void()> done) override { behind_->stop(std::move(done)); }
 
 private:

@@ -79,11 +79,13 @@ private:
     }
     void strive() {
         if (!candidate_) return strive_later();
-        store_.look([this](const connector::FileStoreThread::Look& look) {
-            if (stopping_) return;
-            if (candidate_) found(look);
-            strive_later();
-        });
+        store_.look(
+            [this](const connector::FileStoreThread::Look& look) {
+                if (stopping_) return;
+                if (candidate_) found(look);
+                strive_later();
+            },
+            callbacks_.advisory && callbacks_.advisory());
     }
     void strive_later() {
         constexpr std::chrono::seconds again{1};
@@ -103,7 +105,7 @@ private:
         }
         reason_ = look.reason;
         another_leads_ = look.others;
-        if (leads_ && (!look.held || look.taken)) {  // somebody deleted or replaced the lock
+        if (leads_ && (!look.held || look.taken)) {  // given up, deleted or replaced
             spdlog::warn("decisions: {}", look.lost);
             leads_ = false;
             callbacks_.on_lead(false);

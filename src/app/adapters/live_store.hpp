@@ -71,6 +71,10 @@ public:
     virtual void start(StoreCallbacks) = 0;
     // After start(). A process that is no candidate gives leadership up, and does not ask for it.
     virtual void set_candidate(bool) = 0;
+    // After start(), when the setting `advisory` has changed.
+    virtual void follow_advisory() {}
+    // It plans beside the leader, so that the store's schedules are those of another process.
+    [[nodiscard]] virtual bool only_follows() const { return false; }
     // Lets the next process write. `done` is called when that is known to all, or after some moments.
     virtual void stop(std::function<void()> done) = 0;
 };

@@ -128,7 +128,8 @@ private:
     void add_decisions(const fs::path& folder) {
         if (type_of(folder) != fs::file_type::directory) return;
         lock(folder / "lock", O_RDWR);
-        for (const char* name : {"decisions", "decisions.new", "schedules", "schedules.new", "lock"})
+        for (const char* name :
+             {"decisions", "decisions.new", "schedules", "schedules.new", "waiting", "lock"})
             add_file(files_, folder / name);
         folders_.push_back(folder);
     }

@@ -197,7 +197,7 @@ void ServedDeployment::start() {
         service_->store_seen(seen);
     };
     callbacks.on_schedules = [this](const std::string& text) {
-        api_->schedules().learn(text);
+        api_->schedules().learn(text, store_->only_follows());
         if (running_) refresh_pauses();
     };
     api_->schedules().share = [this](const std::string& text) { store_->share_schedules(text); };
@@ -206,6 +206,7 @@ void ServedDeployment::start() {
     };
     callbacks.predicted_load = [this] { return predicted_load(service_->found()); };
     callbacks.advisory = [this] { return service_->planner().config().advisory; };
+    advisory_ = callbacks.advisory();
     store_->start(std::move(callbacks));
     service_->store_is_stale = [this] { return store_->stale(); };
     service_->on_change = [this] { after_change(); };
@@ -350,6 +351,9 @@ void ServedDeployment::study(Series series, std::string state) {
 
 void ServedDeployment::after_change() {
     api_->changed();  // before all else: clients wait for it
+    if (const bool advisory = service_->planner().config().advisory;
+        std::exchange(advisory_, advisory) != advisory)
+        poster()([this] { store_->follow_advisory(); });  // which calls the service again
     if (kubernetes_) kubernetes_->look();
     for (const runtime::NewsLine& line : news_->look())
         say(line.warning ? spdlog::level::warn : spdlog::level::info, line.text);

@@ -207,6 +207,7 @@ private:
     std::optional<traffic::Ticker> schedule_ticker_;
     std::optional<TimePoint> armed_;
     std::set<Series> studied_;  // now, beside the loop
+    bool advisory_ = false;     // as the store was last told
     bool leads_ = false;
     bool running_ = false;
     bool stopping_ = false;

@@ -193,6 +193,10 @@ private:
     void begin_leading(std::int64_t made_at) {
         campaigning_ = false;
         if (!lease_.held()) return try_later("the lease expired during the election");
+        if (!candidate_) {  // it has left the election meanwhile
+            given_up_ = granted_;
+            return give_back_lease();
+        }
         backoff_.reset();
         made_at_ = made_at;
         callbacks_.on_lead(true, "created the leader key " + key_);

@@ -50,6 +50,9 @@ public:
     // holds nothing, where the folder or the file cannot be used: the message names the file and what is
     // wrong.
     [[nodiscard]] Result<LockAnswer> try_lock();
+    // As in FolderLock.
+    void set_waiting(bool waits) { lock_.set_waiting(options_.folder, waits); }
+    [[nodiscard]] bool is_awaited() const { return FolderLock::is_awaited(options_.folder); }
     // Lets the next process write.
     void release();
     [[nodiscard]] bool held() const { return lock_.held(); }

@@ -16,7 +16,18 @@ const port::WorkerPool& store_pool() {
     return pool;
 }
 
-FileStoreThread::Look look_at(FileStore& store) {
+FileStoreThread::Look give_way(FileStore& store) {
+    store.release();
+    FileStoreThread::Look look;
+    look.others = true;
+    look.lost = look.reason = "this planner is advisory, and leaves the store to one that is not";
+    if (auto read = store.read()) look.seen = std::move(read->state);
+    return look;
+}
+
+FileStoreThread::Look look_at(FileStore& store, bool only_advises) {
+    if (only_advises) store.set_waiting(false);
+    if (only_advises && store.is_awaited()) return give_way(store);
     if (store.held()) static_cast<void>(store.check());  // trouble() says what it found
     FileStoreThread::Look look;
     look.held = store.held();
@@ -26,6 +37,7 @@ FileStoreThread::Look look_at(FileStore& store) {
     look.held = look.taken = lock && lock->held;
     if (look.held) return look;
     look.others = lock.has_value();
+    store.set_waiting(look.others && !only_advises);
     look.reason = lock ? lock->other : lock.error().message;
     if (auto read = store.read()) look.seen = std::move(read->state);
     return look;
@@ -86,9 +98,9 @@ void FileStoreThread::ask(Work work, Done done, std::chrono::milliseconds patien
     });
 }
 
-void FileStoreThread::look(std::function<void(const Look&)> done) {
-    const auto work = [](FileStore& store) {
-        Look look = look_at(store);
+void FileStoreThread::look(std::function<void(const Look&)> done, bool only_advises) {
+    const auto work = [only_advises](FileStore& store) {
+        Look look = look_at(store, only_advises);
         look.schedules = store.schedules();  // after the lock, so that a new leader gets the last version
         return look;
     };

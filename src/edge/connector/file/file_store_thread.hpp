@@ -50,8 +50,8 @@ public:
     ~FileStoreThread() override;
 
     // Whether the lock is still ours; if it is not, asks for it. `done` is called when the disk has answered,
-    // however long that takes.
-    void look(std::function<void(const Look&)> done);
+    // however long that takes. A process that only advises leaves the lock to any other that waits for it.
+    void look(std::function<void(const Look&)> done, bool only_advises = false);
     // Does nothing while a call hangs. The next look() shows the result.
     void put_schedules(std::string text);
     // Lets the next process write, after what is under way. `done` is called then, or after `bound`.

@@ -17,6 +17,7 @@ namespace dynaplan::connector {
 namespace {
 
 std::string path_in(const std::string& folder) { return folder + "/lock"; }
+std::string waiting_path_in(const std::string& folder) { return folder + "/waiting"; }
 
 std::optional<int> process_in(int fd) {
     std::array<char, 16> text{};
@@ -59,6 +60,7 @@ Result<FolderLock::Answer> FolderLock::try_lock(const std::string& folder) {
         if (!bears_name(file.get(), path)) continue;
         write_process(file.get());
         file_ = std::move(file);
+        waiting_.close();
         return Answer{true, std::nullopt};
     }
 }
@@ -67,7 +69,22 @@ bool FolderLock::intact(const std::string& folder) const {
     return held() && bears_name(file_.get(), path_in(folder));
 }
 
+void FolderLock::set_waiting(const std::string& folder, bool waits) {
+    const std::string path = waiting_path_in(folder);
+    if (waits && waiting_.is_open() && bears_name(waiting_.get(), path)) return;
+    waiting_.close();
+    if (!waits) return;
+    port::FileDescriptor file{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644)};
+    if (file.is_open() && ::flock(file.get(), LOCK_SH | LOCK_NB) == 0) waiting_ = std::move(file);
+}
+
+bool FolderLock::is_awaited(const std::string& folder) {
+    const port::FileDescriptor file{::open(waiting_path_in(folder).c_str(), O_RDWR | O_CLOEXEC)};
+    return file.is_open() && ::flock(file.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
 void FolderLock::release() {
+    waiting_.close();
     if (!file_.is_open()) return;
     [[maybe_unused]] const int ignored = ::ftruncate(file_.get(), 0);
     file_.close();

@@ -147,8 +147,9 @@ void Schedules::store() {
     if (share && leads()) share(stored_text(kept()));
 }
 
-void Schedules::learn(const std::string& stored) {
-    if (std::exchange(stored_, stored) == stored || stored.empty() || leads() || is_stored()) return;
+void Schedules::learn(const std::string& stored, bool is_foreign) {
+    if (std::exchange(stored_, stored) == stored || stored.empty() || (leads() && !is_foreign) || is_stored())
+        return;
     auto set = stored_set(stored);
     if (!set) {
         if (told_) told_("ignoring the stored one-off schedules: " + set.error().message);

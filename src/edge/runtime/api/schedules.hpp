@@ -34,8 +34,9 @@ public:
     // Call about once a second, so that a step of the wall clock is noticed.
     void refresh();
 
-    // Takes the store's copy of the one-off events, which is empty if there is none.
-    void learn(const std::string& stored);
+    // Takes the store's copy of the one-off events, which is empty if there is none. A leader ignores it,
+    // unless another process has written it.
+    void learn(const std::string& stored, bool is_foreign = false);
     // Writes that copy. refresh() calls it again until learn() has the same text. It may be empty.
     std::function<void(const std::string&)> share;
 
