@@ -64,7 +64,9 @@ void KubePauses::start(Planner planner, const std::vector<std::string>& workload
     conclude();
 }
 
-std::optional<wire::Pause> KubePauses::in_force() const { return concluded_.in_force(unix_time()); }
+std::optional<wire::Pause> KubePauses::in_force() const {
+    return concluded_.in_force(planner_ ? planner_->settled_wall() : unix_time());
+}
 
 std::vector<cluster::PauseNotice> KubePauses::conclude() {
     if (std::string stored = planner_ ? planner_->stored_record() : record_; stored != record_) {

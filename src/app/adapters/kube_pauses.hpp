@@ -25,6 +25,7 @@ public:
     struct Planner {
         std::function<bool()> leads;  // and has read the store
         std::function<bool()> advisory;
+        std::function<TimePoint()> settled_wall;  // by which a pause ends
         std::function<std::string()> stored_record;
         std::function<void(const std::string&)> store_record;
         std::function<void(const std::optional<wire::Pause>&)> on_pause;  // the pause in force; it may repeat

@@ -17,6 +17,7 @@ void ServedDeployment::start_pauses() {
     KubePauses::Planner planner;
     planner.leads = [this] { return api_->schedules().leads(); };
     planner.advisory = [this] { return service_->planner().config().advisory; };
+    planner.settled_wall = [this] { return api_->schedules().settled_wall(); };
     planner.stored_record = [this] { return api_->schedules().order_record(); };
     planner.store_record = [this](const std::string& record) { api_->schedules().set_order_record(record); };
     planner.on_pause = [this](const std::optional<wire::Pause>& pause) { api_->pauses().annotate(pause); };

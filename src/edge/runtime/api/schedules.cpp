@@ -19,6 +19,9 @@ namespace {
 constexpr std::string_view pause_prefix = "dynaplan/pause:";
 constexpr std::string_view orders_prefix = "dynaplan/orders:";
 
+// Enough for a time service to correct a clock that was set wrongly.
+constexpr Seconds step_lasts_after{600.0};
+
 void move_out_of_ranges(ScheduleSet& set) {
     std::vector<ScheduleRange> ranges;
     for (ScheduleRange& range : set.ranges) {
@@ -106,6 +109,8 @@ void Schedules::add_to(net::Router& router) {
 
 TimePoint Schedules::wall() const { return TimePoint{Millis{static_cast<double>(service_.wall_ms())}}; }
 
+TimePoint Schedules::settled_wall() const { return std::min(wall(), service_.now() + lasting_offset_); }
+
 bool Schedules::is_configured(const std::string& name) const {
     return std::ranges::count(entries_, name, &schedule::Entry::name) > 0;
 }
@@ -114,6 +119,11 @@ ScheduleSet Schedules::kept() const {
     const ScheduleSet& all = service_.planner().schedule();
     ScheduleSet set{.ranges = {}, .pause = all.pause, .next_pause = all.next_pause, .orders = all.orders};
     std::ranges::copy_if(all.ranges, std::back_inserter(set.ranges), &ScheduleRange::one_off);
+    const TimePoint settled = settled_wall();
+    for (const ScheduleRange& range : one_offs_) {
+        if (range.end > settled && std::ranges::none_of(set.ranges, one_off_named(range.name)))
+            set.ranges.push_back(range);
+    }
     move_out_of_ranges(set);
     return set;
 }
@@ -127,6 +137,12 @@ void Schedules::configure(std::vector<schedule::Entry> entries, bool journaled) 
 
 void Schedules::refresh() {
     const TimePoint now = service_.now();
+    const bool has_stepped = std::chrono::abs(wall() - now - lasting_offset_) >= Seconds{1.0};
+    stepped_at_ = has_stepped ? std::optional{stepped_at_.value_or(now)} : std::nullopt;
+    if (!stepped_at_ || now - *stepped_at_ >= step_lasts_after) {
+        lasting_offset_ = wall() - now;
+        stepped_at_.reset();
+    }
     if (now - refreshed_at_ >= schedule::refresh_interval ||
         std::chrono::abs(wall() - now - clock_offset_) >= Seconds{1.0})
         send(kept());
@@ -162,14 +178,14 @@ void Schedules::learn(const std::string& stored, bool is_foreign) {
 
 std::optional<wire::Pause> Schedules::pause() const {
     const ScheduleSet set = kept();
-    const auto first = pause_at(set.pause, wall());
-    return first ? first : pause_at(set.next_pause, wall());
+    const auto first = pause_at(set.pause, settled_wall());
+    return first ? first : pause_at(set.next_pause, settled_wall());
 }
 
 void Schedules::set_next_pause(std::optional<TimePoint> until) {
     ScheduleSet set = kept();
     for (const std::string& text : {set.pause, set.next_pause}) {
-        const auto earlier = pause_at(text, wall());
+        const auto earlier = pause_at(text, settled_wall());
         if (earlier && (!earlier->until || (until && *earlier->until >= *until))) return;
     }
     set.next_pause = wire::pause_text({.until = until});
@@ -202,9 +218,10 @@ void Schedules::send(ScheduleSet set) {
     refreshed_at_ = service_.now();
     clock_offset_ = Seconds{std::round((wall() - refreshed_at_).count()) + 0.0};  // not -0
     set.clock_offset = clock_offset_;
+    one_offs_ = set.ranges;
     set = schedule::refreshed(std::move(set), entries_, refreshed_at_);
     for (std::string* text : {&set.pause, &set.next_pause}) {
-        if (!pause_at(*text, wall())) text->clear();
+        if (!pause_at(*text, settled_wall())) text->clear();
     }
     const ScheduleSet& before = service_.planner().schedule();
     if (set != before && !(set.empty() && before.empty())) service_.take(std::move(set));

@@ -26,7 +26,10 @@ class Schedules {
 public:
     // `told` gets a line for people for each change. It may be empty.
     Schedules(Service& service, const Control& control, std::function<void(const std::string&)> told)
-        : service_{service}, control_{control}, told_{std::move(told)} {}
+        : service_{service},
+          control_{control},
+          told_{std::move(told)},
+          lasting_offset_{wall() - service.now()} {}
 
     void add_to(net::Router&);
     // `journaled`: the planner's state survives a restart.
@@ -40,6 +43,9 @@ public:
     // Writes that copy. refresh() calls it again until learn() has the same text. It may be empty.
     std::function<void(const std::string&)> share;
 
+    // The wall clock, without a step forward that has not lasted yet. Pauses end by it, and one-off events
+    // are forgotten by it, so that a clock that is wrong for a moment loses neither.
+    [[nodiscard]] TimePoint settled_wall() const;
     [[nodiscard]] std::optional<wire::Pause> pause() const;
     void set_pause(const std::optional<wire::Pause>&);
     // Adds a plain pause that takes over when the present one ends. set_pause() removes it.
@@ -79,10 +85,14 @@ private:
     std::function<void(const std::string&)> told_;
     std::vector<schedule::Entry> entries_;
     std::vector<Found> found_;  // by entry
+    std::vector<ScheduleRange>
+        one_offs_;  // as last sent; the planner drops those that the wall clock has passed
     std::string stored_;
     bool journaled_ = false;
     TimePoint refreshed_at_{};
     Seconds clock_offset_{0.0};
+    Seconds lasting_offset_;
+    std::optional<TimePoint> stepped_at_;  // since when the wall clock has had another offset
 };
 
 }  // namespace dynaplan::runtime

@@ -74,6 +74,24 @@ TEST_CASE("schedules: ranges follow a step of the wall clock") {
     }
 }
 
+TEST_CASE("schedules: a clock that is ahead ends a pause and an event only if it stays so") {
+    ScheduledRig rig;
+    rig.schedules.set_pause(wire::Pause{.until = at_seconds(1'007'200.0)});
+    REQUIRE(rig.schedules.put("sale", R"({"duration_s": 7200, "min_endpoint": 2})").status == 200);
+    for (int i = 0; i < 3; ++i) {
+        rig.clock.stepped = Seconds{86'400.0};
+        rig.wait(300);
+        CHECK(rig.schedules.pause());
+        rig.clock.stepped = Seconds{0.0};
+        rig.wait(2);
+        CHECK(rig.schedules.pause());
+        CHECK(rig.schedules.list().body.find("sale") != std::string::npos);
+    }
+    rig.clock.stepped = Seconds{86'400.0};
+    rig.wait(602);
+    CHECK_FALSE(rig.schedules.pause());
+}
+
 TEST_CASE("schedules: one-off events are replaced by name, bounded, and kept by a reload") {
     ScheduledRig rig;
     const std::string body = R"({"duration_s": 60, "min_endpoint": 2})";
