@@ -19,7 +19,7 @@ app_config_dep = declare_dependency(link_with: app_config_lib, include_directori
 
 app_models_units = custom_target(command: unify, output: units.format('app_models').split(),
   input: files('models/desired_models.cpp', 'models/model_record.cpp', 'models/model_table.cpp', 'models/model_verdict.cpp',
-    'models/model_version.cpp', 'models/stored_models.cpp'))
+    'models/lost_limits.cpp', 'models/model_version.cpp', 'models/stored_models.cpp'))
 app_models_lib = static_library('app_models', app_models_units, kwargs: app_settings, dependencies: [app_config_dep, explain_dep, json_dep, spdlog_dep])
 app_models_dep = declare_dependency(link_with: app_models_lib, dependencies: [app_config_dep, explain_dep, spdlog_dep])
 
@@ -32,7 +32,7 @@ app_serve_src = files(
   'adapters/engine_pools.cpp', 'adapters/jitter.cpp', 'adapters/kube_access.cpp', 'adapters/kube_service.cpp', 'adapters/kube_start.cpp', 'adapters/live_etcd.cpp',
   'adapters/live_global_store.cpp', 'adapters/kube_pauses.cpp', 'adapters/live_kubernetes.cpp', 'adapters/live_lease.cpp', 'adapters/live_scale_requests.cpp',
   'adapters/live_sources.cpp', 'adapters/live_store.cpp', 'adapters/live_traffic.cpp', 'adapters/preflight.cpp',
-  'adapters/kube_facts.cpp', 'adapters/own_pods.cpp', 'adapters/live_async.cpp', 'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp',
+  'adapters/kube_facts.cpp', 'adapters/own_pods.cpp', 'adapters/live_async.cpp', 'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp', 'adapters/file_writers.cpp',
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
   'watch/batch_metrics.cpp', 'watch/pool_metrics.cpp', 'watch/quota_metrics.cpp', 'watch/shared_gpus.cpp', 'watch/usage_metrics.cpp',

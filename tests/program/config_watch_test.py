@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """A configuration file that changes or breaks. Usage: config_watch_test.py DYNAPLAN MAKE_RECORDING SOURCE_ROOT"""
 
+import json
+import signal
+
 from live_programs import until
 from operate_case import OperateCase, run_cases
 
@@ -74,6 +77,77 @@ class BrokenFile(OperateCase):
         models.configure({"itl": 40})
         until(lambda: planner.call("GET", "/v1/config")[1]["itl"] == 40, "the edit applies")
         self.assertTrue(planner.call("GET", "/v1/config")[1]["advisory"])
+
+    def check_a_restart_keeps_what_was_changed_over_http(self, models, below: str, changes: dict) -> None:
+        planner = self.serve(models)
+
+        def restarted_with(settings: dict) -> dict:
+            models.configure(settings)
+            self.wait_kept(models)
+            return planner.call("GET", f"{below}/v1/config")[1]
+        self.wait_kept(models)
+        self.assertEqual(planner.call("PATCH", f"{below}/v1/config", changes | {"itl": 30})[0], 200)
+        for settings in ({"scrape.timeout_s": 3, "itl": 40}, {"scrape.timeout_s": 2}):
+            config = restarted_with(settings)
+            self.assertEqual({name: config[name] for name in (*changes, "itl")}, changes | {"itl": 40})
+        planner.err.wait_for("restarting its planner for scrape.timeout_s")
+        planner.process.send_signal(signal.SIGHUP)
+        until(lambda: planner.call("GET", f"{below}/v1/config")[1]["min_endpoint"] == 1, "SIGHUP undoes the changes")
+
+    def test_a_restart_of_the_only_planner_keeps_what_was_changed_over_http(self) -> None:
+        self.check_a_restart_keeps_what_was_changed_over_http(self.models({"": 0}), "", {"max_gpu_budget": 24, "min_endpoint": 9})
+
+    def test_a_restart_of_a_listed_planner_keeps_what_was_changed_over_http(self) -> None:
+        self.check_a_restart_keeps_what_was_changed_over_http(self.models({"chat": 0, "code": 0}), "/deployments/chat", {"min_endpoint": 3})
+
+    def test_a_restart_of_the_planner_keeps_the_usage_without_a_journal(self) -> None:
+        models = self.models({"": 3}, {"journal.dir": None, "min_endpoint": 2})
+        planner = self.serve(models)
+
+        def gpu_hours() -> float:
+            return planner.call("GET", "/v1/usage")[1]["total"]["gpu_hours"] or 0
+
+        def decisions() -> list:
+            return planner.call("GET", "/v1/history")[1]["deployments"][0]["decisions"]
+        until(lambda: gpu_hours() > 0 and decisions(), "the ledger has usage and a decision")
+        used, decided = gpu_hours(), decisions()[0]
+        models.configure({"scrape.timeout_s": 3})
+        planner.err.wait_for("restarting its planner")
+        self.wait_kept(models)
+        self.assertGreaterEqual(gpu_hours(), used)
+        self.assertEqual(decisions()[0]["time"], decided["time"])
+
+    def test_a_file_applies_when_its_writer_has_closed_it(self) -> None:
+        models = self.models({"": 0})
+        planner = self.serve(models)
+        self.wait_kept(models)
+        settings = json.loads(models.config.read_text())
+        for itl, is_new in ((40, False), (35, True)):
+            if is_new:
+                models.config.unlink()
+            with models.config.open("w") as file:
+                print(json.dumps(settings | {"itl": itl}), file=file, flush=True)
+                self.wait_ticks(planner, 3)
+                self.assertNotEqual(planner.call("GET", "/v1/config")[1]["itl"], itl)
+            until(lambda: planner.call("GET", "/v1/config")[1]["itl"] == itl, "the closed file applies")
+
+    def test_a_file_that_has_lost_its_budget_waits(self) -> None:
+        models = self.models({"": 0}, {"max_gpu_budget": 32})
+        planner = self.serve(models)
+        self.wait_kept(models)
+        del models.settings["max_gpu_budget"]
+        models.configure({})
+        until(lambda: "no longer sets max_gpu_budget, which would fall from 32 to 8" in models.run("status").stdout, "status tells why")
+        self.assertEqual(planner.call("GET", "/v1/config")[1]["max_gpu_budget"], 32)
+        models.configure({"max_gpu_budget": 8})
+        until(lambda: planner.call("GET", "/v1/config")[1]["max_gpu_budget"] == 8, "a budget that is stated applies at once")
+
+    def test_a_budget_holds_without_the_gpus_of_a_replica(self) -> None:
+        models = self.models({"": 60}, {"max_gpu_budget": 2, "decode_engine_num_gpu": None})
+        planner = self.serve(models)
+        self.assertEqual(planner.decision(0)["decode"], 2)
+        self.wait_ticks(planner, 5)
+        self.assertEqual(len(models.fleets[""].engines), 2)
 
     def test_one_model_takes_a_whole_edit_with_a_restart_of_its_planner(self) -> None:
         models = self.models({"": 0})

@@ -7,12 +7,25 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include "app/adapters/file_writers.hpp"
 #include "app/config/config_node.hpp"
 #include "net/http/blocking_call.hpp"
 #include "port/posix_disk.hpp"
 
 namespace dynaplan::app {
 namespace {
+
+// Some programs never close the file that they keep up to date.
+constexpr std::chrono::seconds writer_patience{60};
+
+constexpr char open_mark = 'o';
+
+// The content, after one character that tells whether it is still being written. A blocking call returns only
+// text.
+Result<std::string> read_marked(const std::string& path) {
+    return read_watched_file(path).map(
+        [&path](const std::string& text) { return (is_being_written(path) ? open_mark : ' ') + text; });
+}
 
 class FilePoller : public std::enable_shared_from_this<FilePoller> {
 public:
@@ -21,18 +34,24 @@ public:
 
     void poll() {
         net::call_blocking(
-            io_, "read " + path_, [path = path_] { return read_watched_file(path); },
-            [weak = weak_from_this()](const Result<std::string>& content) {
-                if (const auto self = weak.lock()) self->take(content);
+            io_, "read " + path_, [path = path_] { return read_marked(path); },
+            [weak = weak_from_this()](const Result<std::string>& marked) {
+                if (const auto self = weak.lock()) self->take(marked);
             });
     }
 
 private:
     using Snapshot = std::optional<std::pair<bool, std::string>>;
 
-    void take(const Result<std::string>& content) {
+    void take(const Result<std::string>& marked) {
+        const Result<std::string> content =
+            marked.map([](const std::string& text) { return text.substr(1); });
+        const bool is_open = marked && marked->front() == open_mark;
+        const auto at = std::chrono::steady_clock::now();
+        if (!is_open) finished_at_ = at;
+        const bool waits = is_open && at - finished_at_ < writer_patience;
         const Snapshot now{std::in_place, content.has_value(), content ? *content : content.error().message};
-        if (std::exchange(previous_, now) == now && std::exchange(reported_, now) != now)
+        if (std::exchange(previous_, now) == now && !waits && std::exchange(reported_, now) != now)
             on_content_(content);
         timer_.expires_after(std::chrono::milliseconds{250});
         timer_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
@@ -46,6 +65,7 @@ private:
     boost::asio::steady_timer timer_;
     Snapshot previous_;
     Snapshot reported_;
+    std::chrono::steady_clock::time_point finished_at_{};  // when the file last had no writer
 };
 
 }  // namespace

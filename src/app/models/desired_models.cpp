@@ -8,9 +8,13 @@
 
 #include "app/config/config_dynamo.hpp"
 #include "app/config/config_workloads.hpp"
+#include "app/models/lost_limits.hpp"
 
 namespace dynaplan::app {
 namespace {
+
+// Enough for a tool to write the file again, or for an operator to see the warning.
+constexpr std::chrono::minutes lost_limit_wait{10};
 
 std::string object_of(const wire::ManagedWorkload& workload) {
     return workload.display_name() + " in the namespace " + workload.name_space;
@@ -95,7 +99,25 @@ DesiredModel DesiredModelReader::entry_of(LoadedConfig loaded) const {
     return entry;
 }
 
-void DesiredModelReader::read_file() {
+std::string DesiredModelReader::lost_limit_of(const LoadedDeployments& file) const {
+    std::map<std::string, const LoadedConfig*> before;
+    if (defaults_) before[""] = &defaults_->loaded;
+    for (const DesiredModel& entry : entries_) {
+        if (entry.newest) before[entry.name] = &entry.newest->loaded;
+    }
+    const auto lost_by = [&](const LoadedConfig& after, const std::string& name) -> std::string {
+        if (before.empty() || !after.ok()) return {};
+        const LoadedConfig* same = before.contains(name) ? before.at(name) : before.begin()->second;
+        return lost_limit({document_, *same}, {file.document, after});
+    };
+    for (const LoadedConfig& entry : file.list) {
+        if (std::string lost = lost_by(entry, name_of(entry)); !lost.empty()) return lost;
+    }
+    return file.defaults ? lost_by(file.defaults->loaded, "") : "";
+}
+
+void DesiredModelReader::read_file(TimePoint now) {
+    const TimePoint due = std::exchange(file_due_, std::nullopt).value_or(now + lost_limit_wait);
     LoadedDeployments file = load_deployments(request_);
     const bool has_defaults = defaults_ && file.defaults && file.defaults->loaded.ok();
     const auto is_named = [](const LoadedConfig& entry) { return entry.share.has_value(); };
@@ -112,6 +134,12 @@ void DesiredModelReader::read_file() {
                                    " `deployments` requires a restart");
         problems_.emplace_back("reload failed; keeping previous config");
         return;
+    }
+    if (const std::string lost = lost_limit_of(file); !lost.empty() && now < due) {
+        file_due_ = due;
+        return problems_.push_back("it no longer sets " + lost + ". In case it is incomplete, it waits " +
+                                   std::to_string(lost_limit_wait.count()) +
+                                   " minutes; to apply it now, set that limit in the file");
     }
     document_ = std::move(file.document);
     if (has_defaults) {
@@ -261,7 +289,7 @@ Result<VersionPtr> DesiredModelReader::version_of(const LabelledModel& model,
 }
 
 DesiredModels DesiredModelReader::read(Input input) {
-    if (input.reads_file) read_file();
+    if (input.reads_file) read_file(input.now);
     accept(input);
     DesiredModels result;
     std::vector<Labelled> labelled = labelled_models(input, result);
@@ -291,6 +319,7 @@ DesiredModels DesiredModelReader::read(Input input) {
     }
     result.budget = budget_;
     result.problems = problems_;
+    result.file_due = file_due_;
     result.namespaces = std::move(input.namespaces);
     return result;
 }

@@ -33,6 +33,7 @@ struct DesiredModels {
     std::vector<std::string> problems{};          // of the file as a whole
     std::map<std::string, std::string> listed{};  // the labelled workloads that an entry scales, by key
     WatchedNamespaces namespaces{};
+    std::optional<TimePoint> file_due{};  // when to read a file again that is held back
 };
 
 // Names the model and its workloads, without a version.
@@ -54,6 +55,7 @@ public:
         std::vector<wire::ManagedWorkload> workloads{};
         WatchedNamespaces namespaces{};
         std::map<std::string, VersionPtr> last_run{};  // by model
+        TimePoint now{};
     };
 
     explicit DesiredModelReader(Start);
@@ -73,7 +75,8 @@ private:
     };
     [[nodiscard]] DesiredModel entry_of(LoadedConfig) const;
     [[nodiscard]] std::vector<std::string> objects_of(const LoadedConfig&) const;
-    void read_file();
+    void read_file(TimePoint now);
+    [[nodiscard]] std::string lost_limit_of(const LoadedDeployments&) const;
     void share_room(std::int64_t labelled_models);
     void take_defaults(const ModelDefaults&);
     void accept(const Input&);
@@ -89,6 +92,7 @@ private:
     SplitDocument document_;                 // likewise
     std::optional<DeploymentShare> budget_;
     std::vector<std::string> problems_;
+    std::optional<TimePoint> file_due_;                      // while the file is held back
     std::map<std::string, wire::ManagedWorkload> accepted_;  // by key
     std::multimap<std::string, Made> made_;                  // by model, under the present defaults
 };

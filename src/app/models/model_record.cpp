@@ -172,6 +172,7 @@ void note_removed(ModelRecord& record, ModelRemoval removal) {
     note_desired(record, {record.name, record.source, record.name_space, record.workloads, record.objects});
     record.fallback = {};
     record.last_run.reset();
+    record.handover.reset();
     record.gpus.clear();
     record.order = 0;
     record.removal = std::move(removal);
@@ -199,6 +200,7 @@ void note_running(ModelRecord& record, const VersionPtr& version, TimePoint now)
     }
     record.running = record.last_run = version;
     record.changed_over_http.reset();
+    record.handover.reset();
     record.has_run = true;
     record.must_reapply = false;
     const bool is_newest = record.newest.version && !needs_restart(version, record.newest.version) &&

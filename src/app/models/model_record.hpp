@@ -68,6 +68,7 @@ struct ModelFailure {
 };
 
 struct CheckResult;  // what a start needs from the cluster
+struct Handover;     // what a planner that has stopped leaves to the next one
 
 // A version on its way to running.
 struct ModelCandidate {
@@ -130,6 +131,7 @@ struct ModelRecord {
     TimePoint engine_problem_at{};
     std::optional<ModelState> changed_over_http{};  // if that has set `advisory` or `measure_only` otherwise
     VersionPtr in_transit{};                        // while it starts or stops, and holds its places
+    std::shared_ptr<const Handover> handover{};     // from a stop until the next start
     WorkloadGpus gpus{};
     std::optional<UnplannedGpus> unplanned{};
     std::int64_t order = 0;  // among the entries of the file; 0 until it is first admitted

@@ -69,7 +69,7 @@ void ModelTable::take(const DesiredModels& desired, TimePoint now) {
         note_desired(record, model);
         if (record.newest.version && !record.is_admitted) pending.push_back(&record);
         if (!must_reapply_ || !record.newest.version) continue;
-        record.must_reapply = record.running != nullptr;
+        record.must_reapply = record.running || record.handover;
         if (auto& failure = record.newest.failure) failure = {failure->cause, failure->is_mistake};
     }
     remove_absent(desired, now);

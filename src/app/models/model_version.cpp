@@ -72,4 +72,21 @@ ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig&
     return changed;
 }
 
+PlannerConfig with_changes_kept(const PlannerConfig& before, const PlannerConfig& in_force,
+                                PlannerConfig edited) {
+    const std::vector<NamedValue> edits = changes_between(before, edited);
+    std::vector<NamedValue> kept = changes_between(before, in_force);
+    std::erase_if(kept, [&edits](const NamedValue& change) {
+        return std::ranges::count(edits, change.first, &NamedValue::first) > 0;
+    });
+    if (set_fields(edited, kept, true).empty()) return edited;
+    // One change may fit only after another, as a minimum does after a budget.
+    const auto fits = [&edited](const NamedValue& change) {
+        return set_fields(edited, {&change, 1}, true).empty();
+    };
+    while (std::erase_if(kept, fits) > 0) {
+    }
+    return edited;
+}
+
 }  // namespace dynaplan::app

@@ -38,4 +38,9 @@ struct ChangedSettings {
 };
 [[nodiscard]] ChangedSettings changed_settings(const LoadedConfig& before, const LoadedConfig& after);
 
+// The settings of `edited`, with the changes that have made `in_force` out of `before`. A change gives way if
+// the edit has its field, or conflicts with it.
+[[nodiscard]] PlannerConfig with_changes_kept(const PlannerConfig& before, const PlannerConfig& in_force,
+                                              PlannerConfig edited);
+
 }  // namespace dynaplan::app

@@ -83,6 +83,10 @@ void ModelReconciler::tick() {
     ModelTable& table = parts_.table;
     if (follow_budget()) round_is_due_ = true;
     const TimePoint at = now();
+    if (file_due_ && at >= *file_due_) {
+        file_due_.reset();
+        reads_file_ = round_is_due_ = true;
+    }
     for (auto& [name, record] : table.records()) {
         if (is_due(record, at) || waiting_.contains(name)) enqueue(name);
         for (ModelCandidate* candidate : {&record.newest, &record.fallback}) {
@@ -183,6 +187,7 @@ void ModelReconciler::read_desired() {
     round_is_due_ = false;
     in_round_ = true;
     DesiredModelReader::Input input{std::exchange(reads_file_, false)};
+    input.now = now();
     if (input.reads_file) file_is_kept_ = false;
     if (parts_.labels != nullptr) {
         input.workloads = parts_.labels->workloads();
@@ -207,6 +212,7 @@ void ModelReconciler::take(const DesiredModels& desired) {
     table.take(desired, at);
     round_is_due_ = round_is_due_ || table.has_skipped();
     listed_workloads_ = desired.listed;
+    file_due_ = desired.file_due;
     // The budget must see a removal together with the model that takes over, in case that is a new name.
     for (auto& [name, record] : table.records()) {
         const bool is_newly_removed = record.removal && record.state != ModelState::removed;

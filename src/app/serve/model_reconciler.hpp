@@ -63,6 +63,7 @@ private:
     struct Prepared {
         LoadedConfig loaded;
         Result<RestoredPlanner> planner;
+        bool reapplies = false;  // so it lacks the changes over HTTP
     };
     struct Stopped {
         std::unique_ptr<ServedDeployment> deployment;
@@ -106,6 +107,7 @@ private:
     std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
 
     bool reads_file_ = true;
+    std::optional<TimePoint> file_due_;  // while the file is held back
     bool reapplies_all_ = false;
     bool round_is_due_ = true;
     bool in_round_ = false;

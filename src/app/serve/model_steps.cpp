@@ -119,18 +119,22 @@ void ModelReconciler::update(ModelRecord& record, ModelCandidate& candidate) {
 
 void ModelReconciler::prepare(ModelRecord& record, const ModelCandidate& candidate) {
     record.in_transit = candidate.version;
-    workers_.run(disk_lane, [this, &record, checked = candidate.checked,
-                             loaded = with_budget(*candidate.version)]() mutable {
-        if (checked->facts) checked->facts->give_to(loaded);
-        drop_unwritable_defaults(loaded);
-        const auto prepared = std::make_shared<Prepared>(Prepared{loaded, prepare_planner(loaded.config)});
-        // A record is not forgotten while it is in transit.
-        return [this, &record, checked, prepared] {
-            queue_.emplace_back(
-                [this, &record, checked, prepared] { start(record, *checked, std::move(*prepared)); });
-            work_soon();
-        };
-    });
+    workers_.run(
+        disk_lane, [this, &record, checked = candidate.checked, handover = record.handover,
+                    reapplies = record.must_reapply, loaded = with_budget(*candidate.version)]() mutable {
+            if (checked->facts) checked->facts->give_to(loaded);
+            if (PlannerConfig& planner = loaded.config.planner; handover && !reapplies)
+                planner = with_changes_kept(handover->given, handover->in_force, planner);
+            drop_unwritable_defaults(loaded);
+            const auto prepared =
+                std::make_shared<Prepared>(Prepared{loaded, prepare_planner(loaded.config), reapplies});
+            // A record is not forgotten while it is in transit.
+            return [this, &record, checked, prepared] {
+                queue_.emplace_back(
+                    [this, &record, checked, prepared] { start(record, *checked, std::move(*prepared)); });
+                work_soon();
+            };
+        });
 }
 
 void ModelReconciler::start(ModelRecord& record, const CheckResult& checked, Prepared prepared) {
@@ -139,12 +143,14 @@ void ModelReconciler::start(ModelRecord& record, const CheckResult& checked, Pre
     const NextStep next = next_step(record, now());
     ModelCandidate& candidate = candidate_of(record, next);
     if (next.step != ModelStep::start || candidate.checked.get() != &checked) return;  // no longer desired
+    if (prepared.reapplies != record.must_reapply) return;
     auto opened = prepared.planner ? parts_.open(prepared.loaded, std::move(*prepared.planner), checked.facts,
                                                  checked.lease_denial)
                                    : tl::unexpected{prepared.planner.error()};
     if (!opened) return fail(record, candidate, {opened.error().message, false, ModelStep::start});
     ServedDeployment& deployment = *parts_.deployments.emplace_back(std::move(*opened));
     deployment.added_late = true;
+    if (record.handover) deployment.meter().continue_from(record.handover->ledger);
     record.name_space = budget_namespace(deployment);
     candidate.failure.reset();
     candidate.checked.reset();
@@ -165,6 +171,9 @@ void ModelReconciler::stop(ModelRecord& record) {
     const auto stopped =
         stopped_.insert(stopped_.end(), {std::move(*found), boost::asio::steady_timer{parts_.io}});
     parts_.deployments.erase(found);
+    if (!record.removal)
+        record.handover =
+            std::make_shared<const Handover>(stopped->deployment->handover(record.running->loaded));
     record.in_transit = std::exchange(record.running, nullptr);
     seats_changed_ = true;
     ServedDeployment& deployment = *stopped->deployment;

@@ -12,6 +12,7 @@
 
 #include "app/config/config_workloads.hpp"
 #include "app/input/warm_up.hpp"
+#include "app/models/model_version.hpp"
 #include "app/serve/node_planner.hpp"
 #include "app/serve/operator_routes.hpp"
 #include "app/usage/usage_rates.hpp"
@@ -393,18 +394,12 @@ void ServedDeployment::arm() {
 
 Result<void> ServedDeployment::reload(LoadedConfig loaded, std::optional<LoadedConfig> edited_from) {
     if (facts_) facts_->give_to(loaded);
-    if (facts_ && edited_from) facts_->give_to(*edited_from);
-
     const PlannerConfig before = api_->pauses().configured();
     // Where a budget is shared, this is what the deployment has of it now.
     if (loaded.share) loaded.config.planner.max_gpu_budget = before.max_gpu_budget;
-    if (edited_from) {
-        if (loaded.share) edited_from->config.planner.max_gpu_budget = before.max_gpu_budget;
-        PlannerConfig wanted = before;
-        if (set_fields(wanted, changes_between(edited_from->config.planner, loaded.config.planner), true)
-                .empty())
-            loaded.config.planner = std::move(wanted);
-    }
+    if (edited_from)
+        loaded.config.planner =
+            with_changes_kept(handover(std::move(*edited_from)).given, before, loaded.config.planner);
     // An edit applies as a whole, or not at all.
     if (auto taken = reconfigure(loaded.config.planner); !taken) return taken;
     if (loaded.config.price.baseline != config_.price.baseline)
@@ -415,6 +410,13 @@ Result<void> ServedDeployment::reload(LoadedConfig loaded, std::optional<LoadedC
     set_schedules(loaded.config.schedules);
     if (!changes_between(before, api_->pauses().configured()).empty()) api_->control().next_revision();
     return {};
+}
+
+Handover ServedDeployment::handover(LoadedConfig given) {
+    if (facts_) facts_->give_to(given);
+    Handover left{std::move(given.config.planner), api_->pauses().configured(), meter_->ledger()};
+    if (given.share) left.given.max_gpu_budget = left.in_force.max_gpu_budget;  // the arbiter sets it
+    return left;
 }
 
 void ServedDeployment::resize_journal(const JournalConfig& journal) {

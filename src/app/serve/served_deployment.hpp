@@ -48,6 +48,12 @@ namespace dynaplan::app {
 
 class NodePlanner;
 
+struct Handover {
+    PlannerConfig given;                       // by the file or the annotations
+    PlannerConfig in_force;                    // with the changes over HTTP
+    std::shared_ptr<const LedgerFile> ledger;  // which may have hours that are not on disk
+};
+
 class ServedDeployment {
 public:
     struct Parts {
@@ -90,6 +96,8 @@ public:
     // Sets what may change while running and differs from ours now; what cannot be is told in the log.
     // With `edited_from`, changes over HTTP stay unless the edit has their fields, or conflicts with them.
     Result<void> reload(LoadedConfig, std::optional<LoadedConfig> edited_from);
+    // `given`: the configuration that it runs with, apart from changes over HTTP.
+    [[nodiscard]] Handover handover(LoadedConfig given);
     // Begins a pause, or ends it. `done` gets a warning, which may be empty. It runs by quiet() at the
     // latest.
     using PauseDone = std::function<void(const Result<std::string>&)>;

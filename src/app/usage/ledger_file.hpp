@@ -27,6 +27,12 @@ public:
 
     // Returns what went wrong, or nothing. Hours that cannot be written stay in memory until they can.
     [[nodiscard]] std::string add(std::span<const ledger::Sample>, std::span<const ledger::PastDecision>);
+    // Takes what the ledger of the model's previous planner had only in memory.
+    void adopt(const LedgerFile& earlier) {
+        hours_.adopt(earlier.hours_);
+        history_.adopt(earlier.history_);
+        decisions_.adopt(earlier.decisions_);
+    }
     // The configuration's baseline, which may be empty. It replaces the stored one.
     void state_baseline(const ledger::Baseline&);
     // It is stored with the next samples.

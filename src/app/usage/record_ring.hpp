@@ -90,6 +90,11 @@ public:
         return records;
     }
 
+    // Takes the records that another ring has not written. The next update() writes them.
+    void adopt(const RecordRing& earlier) {
+        for (const auto& [index, record] : earlier.unwritten_) keep_later(unwritten_, record);
+    }
+
     [[nodiscard]] bool has_unwritten() const { return !unwritten_.empty(); }
     [[nodiscard]] bool has_file() const { return path_.has_value(); }
 

@@ -41,6 +41,10 @@ public:
     void state_namespace(const std::string& name) {
         parts_.to_disk([ledger = ledger_, name] { ledger->state_namespace(name); });
     }
+    // Before the first observation, and after the flush() of the earlier meter.
+    void continue_from(const std::shared_ptr<const LedgerFile>& earlier) {
+        parts_.to_disk([ledger = ledger_, earlier] { ledger->adopt(*earlier); });
+    }
     // Writes all that was observed. The future is ready when that is done.
     std::future<void> flush();
 

@@ -60,6 +60,7 @@ struct FakePlatform {
 
     void read() {
         DesiredModelReader::Input input{true, workloads, namespaces};
+        input.now = now;
         for (const auto& [name, record] : table.records()) {
             if (record.last_run) input.last_run[name] = record.last_run;
         }

@@ -61,6 +61,46 @@ TEST_CASE("models: one is checked, started, updated, restarted, removed, and for
     CHECK(platform.names().empty());
 }
 
+TEST_CASE("models: a file that has lost a limit waits, if a lower one would take its place") {
+    const auto file = [](const std::string& top, const std::string& own = "") {
+        return top + R"("mode": "agg", "deployments": [{)" + own +
+               R"("name": "chat", "kubernetes.decode_workload": "deploy/chat"}],)";
+    };
+    const auto waits = [](const std::string& before, const std::string& after) {
+        FakePlatform platform{before, ""};
+        platform.configure(after, "");
+        platform.settle();
+        platform.wait(590);
+        const bool waited = !platform.table.file_is_in_force();
+        platform.wait(20);
+        CHECK(platform.table.file_is_in_force());
+        return waited;
+    };
+    const std::string budget = R"("max_gpu_budget": 32,)";
+    CHECK(waits(file(budget), file("")));
+    CHECK_FALSE(waits(file(budget), file(R"("max_gpu_budget": 8,)")));
+    CHECK_FALSE(waits(file(R"("max_gpu_budget": 4,)"), file("")));
+    const std::string most = R"("max_endpoint": 2,)";
+    CHECK(waits(file(most, R"("max_endpoint": 6,)"), file(most)));
+    CHECK_FALSE(waits(file(most), file("")));
+    CHECK(waits(file(R"("gpu_budgets": {"*": 2, "H100": 6},)"), file(R"("gpu_budgets": {"*": 2},)")));
+}
+
+TEST_CASE("models: a change over HTTP gives way only to an edit that has its field or conflicts with it") {
+    const PlannerConfig before;
+    PlannerConfig in_force = before;
+    in_force.max_gpu_budget = 24;
+    in_force.min_endpoint = 5;
+    in_force.itl = Millis{30.0};
+    PlannerConfig edited = before;
+    edited.itl = Millis{40.0};
+    edited.max_endpoint = 3;
+    const PlannerConfig kept = with_changes_kept(before, in_force, edited);
+    CHECK(kept.max_gpu_budget == 24);
+    CHECK(kept.min_endpoint == before.min_endpoint);
+    CHECK((kept.itl == edited.itl && kept.max_endpoint == edited.max_endpoint));
+}
+
 TEST_CASE("models: one that cannot start is retried alone, ever later, and outside the budget") {
     for (const ModelStep step : {ModelStep::check, ModelStep::start}) {
         FakePlatform platform;
