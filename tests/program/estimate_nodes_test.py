@@ -21,10 +21,15 @@ import case_runner  # noqa: E402
 CAVEAT = "It is money only if their nodes go."
 DAY = range(0, DAY_S + 1, 240)
 SLICE = "nvidia_com_mig_1g_10gb"
+CLIENTS, PRODUCT = "label_cloud_google_com_gke_max_shared_clients_per_gpu", "label_nvidia_com_gpu_product"
 
 
 def node(name: str, count: int = 8, times: range = DAY, resource: str = "nvidia_com_gpu") -> Page:
     return Page({"node": name, "resource": resource}, times, {"kube_node_status_capacity": [count] * len(times)})
+
+
+def node_label(of: str, label: str, value: str) -> Page:
+    return Page({"node": of, label: value}, DAY, {"kube_node_labels": [1] * len(DAY)})
 
 
 def pod(name: str, gpus: int = 2, **labels: str) -> Page:
@@ -48,6 +53,9 @@ def all_histories() -> dict[str, list[Page]]:
                                    pod("pending").relabelled(node=None)],
         "a node for half the day": [*cluster, node("c", times=DAY[:len(DAY) // 2])],
         "a node of slices": [*cluster, node("mig", 0), node("mig", 56, resource=SLICE), pod("small", 1, node="mig", resource=SLICE)],
+        "slices named as GPUs": [*cluster, node("single", 56), pod("small", 1, node="single")],
+        "shared GPUs": [*cluster, node("shared", 4), pod("small", 1, node="shared"), node_label("shared", CLIENTS, "4"), node_label("b", CLIENTS, "1"),
+                        node("sliced", 7), node_label("sliced", PRODUCT, "NVIDIA-H200-MIG-1g.18gb"), node_label("a", PRODUCT, "NVIDIA-H200")],
         "pods of an unknown node": [*cluster, pod("elsewhere", 4, node="c")],
     }
     return {name: engines() + pages for name, pages in histories.items()}
@@ -99,8 +107,10 @@ class Nodes(unittest.TestCase):
     def test_a_node_counts_while_it_exists(self) -> None:
         self.check_hours("a node for half the day", nodes=2.5, idle_gpus=10)
 
-    def test_a_node_of_mig_slices_is_left_out(self) -> None:
-        self.check_hours("a node of slices")
+    def test_a_node_of_slices_or_shared_gpus_is_left_out(self) -> None:
+        for history in ("a node of slices", "slices named as GPUs", "shared GPUs"):
+            with self.subTest(history):
+                self.check_hours(history)
 
 
 if __name__ == "__main__":

@@ -58,6 +58,39 @@ TEST_CASE("GPU node: whole GPUs, slices and dynamic allocation") {
     CHECK_FALSE(parsed().has_whole_gpus());
 }
 
+TEST_CASE("GPU node: slices and shares of 8 GPUs are 8 GPUs") {
+    const auto installed = [](int units, const nlohmann::json& labels,
+                              const char* resource = "nvidia.com/gpu") {
+        nlohmann::json object = h100_node();
+        object["metadata"]["labels"] = labels;
+        object["status"]["capacity"] = {{resource, std::to_string(units)}};
+        return parse_gpu_node(object.dump()).value().gpus.count();
+    };
+    const auto discovered = [](int count, const std::string& product) {
+        return nlohmann::json{{"nvidia.com/mig.strategy", "single"},
+                              {"nvidia.com/gpu.count", std::to_string(count)},
+                              {"nvidia.com/gpu.product", "NVIDIA-" + product}};
+    };
+    for (const auto& [count, product] : {std::pair{8, "H100-80GB-HBM3"},
+                                         {56, "H100-80GB-HBM3-MIG-1g.10gb"},
+                                         {32, "A100-SXM4-40GB-MIG-1g.10gb"},
+                                         {8, "H100-80GB-HBM3-MIG-1g.10gb.me"},
+                                         {24, "H200-MIG-2g.35gb"},
+                                         {16, "RTX-PRO-6000-MIG-2g.48gb"},
+                                         {16, "B200-MIG-3g.90gb"},
+                                         {8, "H100-80GB-HBM3-MIG-4g.40gb"}}) {
+        CHECK(installed(count, discovered(count, product)) == 8);
+        CHECK(installed(4 * count, discovered(count, product + std::string{"-SHARED"})) == 8);
+    }
+    const nlohmann::json clients{"cloud.google.com/gke-max-shared-clients-per-gpu", "4"};
+    const nlohmann::json partition{"cloud.google.com/gke-gpu-partition-size", "1g.5gb"};
+    CHECK(installed(32, nlohmann::json::object({clients})) == 8);
+    CHECK(installed(56, nlohmann::json::object({partition})) == 8);
+    CHECK(installed(224, nlohmann::json::object({clients, partition})) == 8);
+    CHECK(installed(80, {{"karpenter.k8s.aws/instance-gpu-count", "8"}}) == 8);
+    CHECK(installed(16, nlohmann::json::object(), "nvidia.com/mig-3g.40gb") == 8);
+}
+
 TEST_CASE("GPU node: it admits a pod by resources, selector and tolerations") {
     CHECK(admits_pod("{}"));
     CHECK(admits_pod(R"({"nodeSelector": {"zone": "a"}})"));

@@ -10,8 +10,23 @@
 
 namespace dynaplan::traffic {
 
-// Several replicas of kube-state-metrics state the same, and pods that have ended keep their requests. MIG
-// slices and dynamic allocation are not counted.
+namespace {
+
+// The nodes that offer MIG slices or shared GPUs under the name of whole ones. kube-state-metrics exports
+// only the labels that it is told to, so a count that no node has installed shows them too.
+std::string divided_nodes(const auto& last) {
+    std::string query = last(R"x(kube_node_status_capacity{resource="nvidia_com_gpu"})x") + ">16";
+    for (const std::string label : {R"x(label_nvidia_com_gpu_product=~".+-(MIG-.+|SHARED)")x",
+                                    R"x(label_cloud_google_com_gke_gpu_partition_size!="")x",
+                                    R"x(label_cloud_google_com_gke_max_shared_clients_per_gpu!~"|1")x"})
+        query += " or " + last("kube_node_labels{" + label + '}');
+    return query;
+}
+
+}  // namespace
+
+// Several replicas of kube-state-metrics state the same, and pods that have ended keep their requests. Only
+// nodes of whole GPUs are counted.
 Result<std::optional<HistoryNodes>> read_history_nodes(RangeClient& client,
                                                        const wire::HistoryPeriod& period) {
     constexpr std::int64_t most_points = 2000;
@@ -26,7 +41,8 @@ Result<std::optional<HistoryNodes>> read_history_nodes(RangeClient& client,
     const std::string resource = R"x({resource=~")x" + wire::whole_gpu_label_pattern() + R"x(",node!=""})x";
     const std::string node = "cluster,node,exported_node";
     const std::string pod = "cluster,namespace,pod,exported_namespace,exported_pod";
-    const std::string nodes = "max by(" + node + ")(" + last("kube_node_status_capacity" + resource) + ">0)";
+    const std::string nodes = "max by(" + node + ")(" + last("kube_node_status_capacity" + resource) +
+                              ">0 unless on(" + node + ")(" + divided_nodes(last) + "))";
     const std::string ended = last(R"x(kube_pod_status_phase{phase=~"Succeeded|Failed"})x") + "==1";
     const std::string requests = last("kube_pod_container_resource_requests" + resource) + " and on(" + node +
                                  ")(" + nodes + ") unless on(" + pod + ")(" + ended + ")";

@@ -14,7 +14,8 @@ struct HistoryNodes {
     double idle_gpu_hours = 0.0;
 };
 
-// Of all GPU nodes that the server knows. Empty if it lacks the series of the nodes or those of the pods.
+// Of all nodes of whole GPUs that the server knows. Empty if it lacks the series of the nodes or those of the
+// pods.
 Result<std::optional<HistoryNodes>> read_history_nodes(RangeClient&, const wire::HistoryPeriod&);
 
 }  // namespace dynaplan::traffic

@@ -1,6 +1,7 @@
 #include "wire/kube/gpu_node.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 #include "core/text.hpp"
 #include "wire/base/json_at_path.hpp"
@@ -12,6 +13,55 @@ namespace {
 
 Gpus node_count_at(const nlohmann::json& map, std::string_view key) {
     return Gpus{parse_exact<std::uint16_t>(text_at(map, {key}).value_or("")).value_or(0)};
+}
+
+// The MIG slices of a profile such as "2g.20gb" that fit on one GPU, if a node has `slices` of them.
+std::int64_t slices_per_gpu(std::string_view profile, std::int64_t slices) {
+    constexpr std::int64_t usual_units = 7;  // of compute, of which a profile names its number
+    constexpr std::int64_t fewer_units = 4;
+    const auto units = parse_exact<std::uint8_t>(profile.substr(0, profile.find("g."))).value_or(0);
+    // A GPU has one set of media engines.
+    if (units == 0 || profile.find("+me") != std::string_view::npos ||
+        profile.find(".me") != std::string_view::npos)
+        return 1;
+    // Some GPUs have fewer units, and some profiles twice the memory. Then a node has no multiple of 7.
+    if (units == 1) return slices % usual_units != 0 && slices % fewer_units == 0 ? fewer_units : usual_units;
+    const bool is_small_gpu = profile.starts_with("2g.12gb") || profile.starts_with("2g.48gb");
+    return std::max<std::int64_t>(1, (is_small_gpu ? fewer_units : usual_units) / units);
+}
+
+double gpus_of_slices(std::string_view profile, std::int64_t slices) {
+    return static_cast<double>(slices) / static_cast<double>(slices_per_gpu(profile, slices));
+}
+
+std::string_view text_after(std::string_view text, std::string_view mark) {
+    const std::size_t at = text.find(mark);
+    return at == std::string_view::npos ? std::string_view{} : text.substr(at + mark.size());
+}
+
+// The GPUs behind the units of one resource. GKE offers each GPU, or each of its slices, once for each
+// client.
+double gpus_of_resource(std::string_view name, Gpus units, const nlohmann::json& labels) {
+    const Gpus clients =
+        std::max(Gpus{1}, node_count_at(labels, "cloud.google.com/gke-max-shared-clients-per-gpu"));
+    const std::string partition = text_at(labels, {"cloud.google.com/gke-gpu-partition-size"}).value_or("");
+    return gpus_of_slices(partition.empty() ? text_after(name, "/mig-") : std::string_view{partition},
+                          (units.count() + clients.count() - 1) / clients.count());
+}
+
+// What a label says of the installed GPUs, or 0. NVIDIA's GPU feature discovery counts them however pods get
+// them, except under the MIG strategy `single`. There, it counts slices, and adds their profile to the
+// product.
+double labelled_gpus(const nlohmann::json& labels, Gpus capacity) {
+    if (const Gpus count = node_count_at(labels, "nvidia.com/gpu.count"); count > Gpus{0}) {
+        const std::string product = text_at(labels, {"nvidia.com/gpu.product"}).value_or("");
+        return gpus_of_slices(text_after(product, "-MIG-"), count.count());
+    }
+    for (const char* key : {"karpenter.k8s.aws/instance-gpu-count", "karpenter.azure.com/sku-gpu-count"}) {
+        if (const Gpus count = std::min(capacity, node_count_at(labels, key)); count > Gpus{0})
+            return static_cast<double>(count.count());
+    }
+    return 0.0;
 }
 
 bool label_matches(const nlohmann::json& labels, const nlohmann::json& match) {
@@ -54,22 +104,23 @@ bool is_tolerated(const nlohmann::json& taint, const nlohmann::json& pod) {
 
 }  // namespace
 
-// NVIDIA's GPU feature discovery labels a node with its physical GPUs, however pods get them.
 std::optional<GpuNode> parse_gpu_node(std::string_view text, const AcceleratorNames& accelerators) {
     const nlohmann::json object = json_of(text);
     const nlohmann::json& labels = value_at(object, {"metadata", "labels"});
     GpuNode node;
+    double offered_gpus = 0.0;
     nlohmann::json resources = nlohmann::json::array();
     for (const std::string& name : keys_at(object, {"status", "capacity"})) {
         const Gpus count = node_count_at(value_at(object, {"status", "capacity"}), name);
         if (!is_gpu_resource(name, accelerators) || count == Gpus{0}) continue;
         resources.push_back(name);
         node.capacity = node.capacity + count;
+        offered_gpus += gpus_of_resource(name, count, labels);
         node.allocatable =
             node.allocatable + node_count_at(value_at(object, {"status", "allocatable"}), name);
     }
-    node.gpus = node_count_at(labels, "nvidia.com/gpu.count");
-    if (node.gpus == Gpus{0}) node.gpus = node.capacity;
+    const double labelled = labelled_gpus(labels, node.capacity);
+    node.gpus = Gpus{std::llround(std::ceil(labelled > 0.0 ? labelled : offered_gpus))};
     if (node.gpus == Gpus{0}) return std::nullopt;
     node.gpu_type = selected_gpu_type(nlohmann::json{{"nodeSelector", labels}});
     node.is_cordoned = value_at(object, {"spec", "unschedulable"}) == nlohmann::json(true) ||
