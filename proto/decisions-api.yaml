@@ -867,7 +867,12 @@ components:
               measured_gpus: {type: number, description: "The part of `gpus` that is only measured, and counts against no budget."}
               wanted_gpus: {type: integer, description: Without a budget.}
               gpu_limit: {type: integer, nullable: true, description: Its max_gpus in namespace_budgets.}
-              cost_per_hour: {type: number, nullable: true, description: Of the models that have a price.}
+              paid_gpus:
+                type: object
+                description: Its part of the installed GPUs, while all nodes are known. A namespace without models then has an entry too.
+                required: [models, spare, other]
+                additionalProperties: {type: number}
+              cost_per_hour: {type: number, nullable: true, description: "Of `paid_gpus` if all nodes have a price, and otherwise of the models that have one."}
         nodes: {$ref: '#/components/schemas/Nodes'}
         deployments:
           type: array
@@ -1131,7 +1136,7 @@ components:
         to: {type: string}
         baseline: {type: string}
         deployments: {type: array, items: {$ref: '#/components/schemas/UsageRow'}}
-        namespaces: {type: array, description: "The sums of each namespace, without savings.", items: {$ref: '#/components/schemas/UsageRow'}}
+        namespaces: {type: array, description: "The sums of the models of each namespace, without savings. `nodes.bill` also has their other GPUs.", items: {$ref: '#/components/schemas/UsageRow'}}
         nodes:
           type: object
           description: Only at the root, on Kubernetes.
@@ -1152,10 +1157,23 @@ components:
                 properties:
                   gpu_hours: {type: number}
                   cost: {type: number, nullable: true, description: null unless all nodes had a price throughout.}
+            bill: {type: array, description: The lines add up to `paid`., items: {$ref: '#/components/schemas/BillLine'}}
+            bill_is_complete: {type: boolean, description: "`bill` has the namespaces of the models for all the time that they have data for."}
+            hourly_bill: {type: array, description: With `hourly`., items: {$ref: '#/components/schemas/BillLine'}}
             summary: {type: string}
             warnings: {type: array, items: {type: string}}
         total: {$ref: '#/components/schemas/UsageRow'}
         yardstick: {type: string, description: A sentence on the total's over_best_hpa_ratio. Can be empty.}
+    BillLine:
+      type: object
+      required: [namespace, use, model, gpu_hours, cost]
+      properties:
+        from: {type: string, description: "The hour, in `hourly_bill`."}
+        namespace: {type: string, description: "Empty for idle GPUs, and if it is unknown."}
+        use: {type: string, enum: [models, spare, other, idle]}
+        model: {type: string, description: Empty except for spare replicas.}
+        gpu_hours: {type: number}
+        cost: {type: number, nullable: true}
     Error:
       type: object
       additionalProperties: false

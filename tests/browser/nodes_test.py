@@ -19,7 +19,7 @@ LISTED = """[...document.querySelectorAll('#nodes .nodes li')].map((node) => [no
 
 
 def column(table: str, index: int) -> str:
-    return f"""[...document.querySelectorAll('#usage [aria-label="{table}"] tbody tr')].map((row) => row.cells[{index}].textContent)"""
+    return f"""[...document.querySelectorAll('[aria-label="{table}"] tbody tr')].map((row) => row.cells[{index}].textContent)"""
 
 
 class Nodes(ModelsCase):
@@ -59,7 +59,9 @@ class Nodes(ModelsCase):
             self.assertEqual(browser.wait_for(column("Cost of the nodes", 0)),
                              ["Models", "Spare replicas", "Other workloads", "Idle", "Total"])
             self.assertEqual(browser.ask(column("Cost of the nodes", 2))[2::2], ["11%", "100%"])
-            self.assertEqual(browser.ask(column("Cost by namespace", 0)), ["a", "b"])
+            self.assertEqual(browser.ask(column("Cost by namespace", 0)), ["<b>ml", "a", "b", "ml", "(idle)", "Total"])
+            self.assertEqual(browser.ask(column("Namespaces", 0)), ["<b>ml", "a", "b", "ml", "(idle)"])
+            self.assertAlmostEqual(sum(map(float, browser.ask(column("Namespaces", 6)))), 90)
             leaving.delete()
             browser.wait_for(LISTED, lambda found: ["node-d", "empty", "idle 8"] in found)
             self.check_and_picture(browser, "nodes-costs")

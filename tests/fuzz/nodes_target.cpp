@@ -29,6 +29,12 @@ std::string try_gpu_node(std::string_view bytes) {
 std::string try_node_records(std::string_view bytes) {
     static_cast<void>(ledger::decode_node_hour(bytes));
     static_cast<void>(ledger::decode_namespace(bytes));
+    constexpr std::size_t bill_bytes = ledger::BillHour::record_bytes;
+    const std::string_view lines = bytes.substr(0, bill_bytes - sizeof(std::uint32_t));
+    if (const auto bill = ledger::decode_bill_hour(wire::seal_ring_record(std::string{lines}, bill_bytes))) {
+        const auto read = ledger::decode_bill_hour(ledger::encode_bill_hour(*bill));
+        if (!read || read->bill != bill->bill) return "the bill does not read back";
+    }
     const std::string sealed = wire::seal_ring_record(std::string{bytes.substr(0, wire::ring_checked_bytes)});
     if (const auto record = ledger::decode_namespace(sealed)) {
         const auto read = ledger::decode_namespace(ledger::encode_namespace(*record));

@@ -54,8 +54,9 @@ def all_histories() -> dict[str, list[Page]]:
         "a node for half the day": [*cluster, node("c", times=DAY[:len(DAY) // 2])],
         "a node of slices": [*cluster, node("mig", 0), node("mig", 56, resource=SLICE), pod("small", 1, node="mig", resource=SLICE)],
         "slices named as GPUs": [*cluster, node("single", 56), pod("small", 1, node="single")],
-        "shared GPUs": [*cluster, node("shared", 4), pod("small", 1, node="shared"), node_label("shared", CLIENTS, "4"), node_label("b", CLIENTS, "1"),
-                        node("sliced", 7), node_label("sliced", PRODUCT, "NVIDIA-H200-MIG-1g.18gb"), node_label("a", PRODUCT, "NVIDIA-H200")],
+        "shared GPUs": [*cluster, node("shared", 4), pod("small", 1, node="shared"), node("sliced", 7),
+                        node_label("shared", CLIENTS, "4"), node_label("b", CLIENTS, "1"),
+                        node_label("sliced", PRODUCT, "NVIDIA-H200-MIG-1g.18gb"), node_label("a", PRODUCT, "NVIDIA-H200")],
         "pods of an unknown node": [*cluster, pod("elsewhere", 4, node="c")],
     }
     return {name: engines() + pages for name, pages in histories.items()}

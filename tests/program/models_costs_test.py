@@ -10,7 +10,7 @@ from api_document import ApiDocument
 from models_case import DYNAPLAN, WAIT_S, run_cases
 from models_nodes_test import PARTS, WHOLE_NODES, NodesCase, samples
 
-from fake_cluster_nodes import GPU_TYPE
+from fake_cluster_nodes import GPU, GPU_TYPE
 
 API = ApiDocument(pathlib.Path(__file__).resolve().parents[2] / "proto" / "decisions-api.yaml")
 
@@ -23,6 +23,21 @@ class Costs(NodesCase):
 
     def paid(self) -> dict:
         return self.planner.get("/v1/usage").get("nodes", {}).get("paid", {"hours": 0})
+
+    def stored(self, *words: str) -> str:
+        done = subprocess.run([DYNAPLAN, "usage", *words, "--journal", self.planner.folder / "journal"], capture_output=True, text=True,
+                              timeout=WAIT_S)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def teams(self) -> dict:
+        return {team["namespace"]: (list(team.get("paid_gpus", {}).values()), team["cost_per_hour"])
+                for team in self.planner.status()["teams"]}
+
+    def check_bill(self, nodes: dict, key: str = "bill") -> None:
+        for part in PARTS:
+            for figure in "gpu_hours", "cost":
+                self.assertAlmostEqual(sum(line[figure] for line in nodes[key] if line["use"] == part), nodes["paid"][part][figure])
 
     def test_the_paid_gpus_have_four_parts_and_outlive_a_restart(self) -> None:
         self.add_nodes("n1", "n2")
@@ -50,10 +65,9 @@ class Costs(NodesCase):
         self.planner.wait_for(lambda: self.paid().get("spare", {}).get("gpu_hours", 0) > 4 * 5 / 3600, "5 s with spare replicas are stored")
         before = self.paid()
         self.planner.stop()
-        stored = subprocess.run([DYNAPLAN, "usage", "--json", "--journal", self.planner.folder / "journal"], capture_output=True, text=True,
-                                timeout=WAIT_S)
-        self.assertGreaterEqual(json.loads(stored.stdout)["nodes"]["paid"]["hours"], before["hours"])
-        self.assertEqual([row["namespace"] for row in json.loads(stored.stdout)["deployments"]], ["a", "b"])
+        stored = json.loads(self.stored("--json"))
+        self.assertGreaterEqual(stored["nodes"]["paid"]["hours"], before["hours"])
+        self.assertEqual([row["namespace"] for row in stored["deployments"]], ["a", "b"])
         self.planner.start()
         self.wait_gpus(3, 4, 3, 10)
         usage = self.usage()
@@ -71,12 +85,65 @@ class Costs(NodesCase):
         for row, price in zip(usage["deployments"], (3, 0.5)):
             self.assertAlmostEqual(row["cost"] / row["gpu_hours"], price, places=3)
         table = self.printed("usage")
-        self.assertRegex(table, r"(?m)^NAMESPACE +MODELS +GPU-HOURS +COST .*\na +1 .*\nb +1 ")
+        self.assertRegex(table, r"(?m)^NAMESPACE +MODELS +SPARE +OTHER +IDLE +GPU-HOURS +COST\na .*\nb .*\nml .*\n\(idle\) .*\ntotal ")
+        self.check_bill(usage["nodes"])
         self.assertRegex(table, r"PAID FOR .*\nmodels .*\nspare replicas .*\nother workloads .* 15% .*\nidle .* 50% .*\ntotal .* 100% ")
         for words in (["--csv"], ["--csv", "--hourly"]):
             rows = csv.DictReader(self.printed("usage", *words).splitlines())
-            self.assertEqual({row["model"]: row["namespace"] for row in rows}, {"a_chat": "a", "b_code": "b"})
+            self.assertEqual({row["model"]: row["namespace"] for row in rows},
+                             {"a_chat": "a", "b_code": "b", "a_chat (spare)": "a", "(other)": "ml", "(idle)": ""})
         self.assertEqual(self.counts(chat), [])
+
+    def test_the_teams_pay_for_their_spare_replicas_and_other_pods(self) -> None:
+        self.add_nodes("n1", "n2")
+        chat, code = self.add_model("chat", "n1 n1 n1"), self.add_model("code", "n2", namespace="b", gpus=1)
+        self.add_model("typo", "n2", namespace="b", tfft="1s")
+        self.cluster.add_pod("ml", "job", 3, "n2")
+        self.start(chat, code, settings=WHOLE_NODES | {"gpu_price": 2.5})
+        self.wait_equal(self.teams, {"a": ([2, 4, 0], 15), "b": ([1, 0, 2], 7.5), "ml": ([0, 0, 3], 7.5)})
+        API.validate({"$ref": "#/components/schemas/Status"}, self.planner.status())
+        self.assertRegex(self.printed("status"), r"(?m)^a .* 6 \(4 spare\) +15\nb .* 3 \(2 other\) +7.5\nml .* 7.5\n\(idle\) .* 4 +10$")
+        self.planner.wait_for(lambda: self.paid().get("spare", {}).get("gpu_hours"), "spare replicas are stored")
+        self.planner.stop()
+        nodes = json.loads(self.stored("--json", "--hourly"))["nodes"]
+        self.check_bill(nodes)
+        self.check_bill(nodes, "hourly_bill")
+        others = {line["namespace"]: line["cost"] / nodes["paid"]["hours"] for line in nodes["bill"] if line["use"] == "other"}
+        self.assertEqual({name: round(cost, 2) for name, cost in others.items()}, {"b": 5, "ml": 7.5})
+        models = sum(row["cost"] for row in json.loads(self.stored("--json"))["deployments"])
+        for words in ["--csv"], ["--csv", "--hourly"]:
+            listed = sum(float(row["cost"] or 0) for row in csv.DictReader(self.stored(*words).splitlines()))
+            self.assertAlmostEqual(listed - models, nodes["paid"]["total"]["cost"] - nodes["paid"]["models"]["cost"])
+
+        (self.planner.folder / "journal/_cluster.teams").unlink()  # as release 0.7.0 has left it
+        self.check_bill(json.loads(self.stored("--json"))["nodes"])
+        self.assertRegex(self.stored(), r"(?ms)^NAMESPACE +MODELS +GPU-HOURS +COST [^\n]*\na +1 .*^\(unknown\) ")
+
+    def test_a_slice_or_a_share_costs_its_part_of_a_gpu(self) -> None:
+        sliced = {GPU + ".count": "56", GPU_TYPE: "NVIDIA-H100-80GB-HBM3-MIG-1g.10gb"}
+        shared = {GPU + ".count": None, "cloud.google.com/gke-max-shared-clients-per-gpu": "4"}
+        for name, units, labels in ("sliced", 56, sliced), ("shared", 32, shared):
+            self.cluster.add_node(name, devices={GPU: units}).patch({"metadata": {"labels": labels}})
+        chat, code = self.add_model("chat", "sliced", gpus=7), self.add_model("code", "shared", namespace="b")
+        self.cluster.add_pod("ml", "job", 1, "shared")
+        self.start(chat, code, settings=WHOLE_NODES | {"gpu_price": 2})
+        self.wait_gpus(1.5, 0, 0.25, 14.25)
+        self.wait_equal(self.teams, {"a": ([1, 0, 0], 2), "b": ([0.5, 0, 0], 1), "ml": ([0, 0, 0.25], 0.5)})
+        self.wait_equal(lambda: {name: (row["gpus"], row["cost_per_hour"]) for name, row in self.planner.running().items()},
+                        {"a_chat": (7, 2), "b_code": (2, 1)})
+        self.wait_ticks()
+        for row in self.usage()["deployments"]:
+            self.assertAlmostEqual(row["cost"] / row["gpu_hours"], 2, places=3)
+
+    def test_a_standby_with_its_own_volume_states_what_the_leader_does(self) -> None:
+        settings = {"gpu_price": 2.5, "scale_down_rate": 25}
+        self.start_with_spare(settings)
+        self.planner = self.serve(WHOLE_NODES | settings, "standby")
+        self.planner.wait_state("a_chat", "scaling")
+        self.wait_gpus(2, 6, 0, 0)
+        self.wait_equal(lambda: [self.planner.running()["a_chat"][key] for key in ("leader", "cost_per_hour")], [False, 5])
+        self.planner.wait_for(lambda: self.paid().get("spare", {}).get("gpu_hours"), "the standby has stored the spare replicas")
+        self.check_bill(self.usage()["nodes"])
 
     def test_a_model_has_the_price_of_its_nodes_and_follows_an_edit(self) -> None:
         self.add_nodes("n1")

@@ -22,7 +22,7 @@ from ledger_records import this_hour  # noqa: E402
 
 # Few ticks and scrapes keep the journals small.
 SLOW = {"load_adjustment_interval": 5, "scrape.interval_s": 2.5, "report_interval_hours": 0.02, "report_output_dir": "reports"}
-PACKED = (".journal", ".ledger", ".load", ".decided", ".nodes")
+PACKED = (".journal", ".ledger", ".load", ".decided", ".nodes", ".teams")
 AMOUNTS = ("hours", "gpu_hours", "need_gpu_hours", "cost", "requests", "requests_in_time", "tokens", "batch_tokens", "useful_ratio",
            "batch_ratio", "advisory_hours")
 

@@ -113,7 +113,7 @@ void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts,
         }
         explain::write_conditions(w.end_array(), explain::ranked(std::move(conditions)));
         write_models(w, models_);
-        write_teams(w, deployments_, models_, seats_);
+        write_teams(w, deployments_, models_, seats_, nodes_);
     };
     add_operator_routes(
         add, {io_, parts.ledgers, running, write_process, [this] { return unreached_models(models_); },

@@ -6,6 +6,7 @@
 
 #include <boost/algorithm/string/join.hpp>
 
+#include "app/serve/node_planner.hpp"
 #include "wire/base/json_units.hpp"
 
 namespace dynaplan::app {
@@ -19,7 +20,31 @@ struct Team {
     double measured_gpus = 0.0;
     std::int64_t wanted_gpus = 0;
     std::optional<double> cost_per_hour{};
+    ledger::GpuParts paid_gpus{};
+
+    void add_cost(std::optional<double> more) {
+        if (more) cost_per_hour = cost_per_hour.value_or(0.0) + *more;
+    }
 };
+
+// The bill has every pod, at the price of its node.
+void charge_teams(std::map<std::string, Team>& teams, const ledger::Bill& bill, bool is_priced) {
+    for (auto& [name, team] : teams) {
+        if (is_priced) team.cost_per_hour = 0.0;
+    }
+    for (const auto& [payer, charge] : bill) {
+        Team& team = teams[payer.name_space];
+        team.paid_gpus.at(index_of(payer.part)) += charge.gpus;
+        if (is_priced) team.add_cost(charge.cost);
+    }
+}
+
+void write_paid_gpus(wire::JsonWriter& w, const ledger::GpuParts& gpus) {
+    w.key("paid_gpus").begin_object();
+    for (std::size_t i = 0; i < index_of(ledger::GpuPart::idle); ++i)
+        w.member(ledger::gpu_part_names.at(i), gpus.at(i));
+    w.end_object();
+}
 
 std::string some_of(std::vector<std::string> names) {
     const std::size_t count = names.size();
@@ -47,12 +72,17 @@ void write_models(wire::JsonWriter& w, const ModelTable& table) {
 }
 
 void write_teams(wire::JsonWriter& w, const std::vector<std::unique_ptr<ServedDeployment>>& deployments,
-                 const ModelTable& table, const ServeBudget& budget) {
+                 const ModelTable& table, const ServeBudget& budget, NodePlanner& nodes) {
     std::map<std::string, Team> teams;
     for (const auto& [name, record] : table.records()) {
         if (!record.unplanned) continue;
-        teams[record.name_space].gpus += static_cast<double>(record.unplanned->gpus.count());
-        if (!record.running) ++teams[record.name_space].models;
+        Team& team = teams[record.name_space];
+        const auto gpus = static_cast<double>(record.unplanned->gpus.count());
+        team.gpus += gpus;
+        if (record.running) continue;
+        ++team.models;
+        if (const auto price = gpu_price_of(nodes.prices(), record.unplanned->gpu_type))
+            team.add_cost(gpus * *price);
     }
     for (const auto& deployment : deployments) {
         Team& team = teams[budget_namespace(*deployment)];
@@ -63,10 +93,12 @@ void write_teams(wire::JsonWriter& w, const std::vector<std::unique_ptr<ServedDe
         ++team.models;
         team.gpus += rates.gpus;
         if (deployment->service().planner().config().measure_only) team.measured_gpus += rates.gpus;
-        if (rates.cost_per_hour) team.cost_per_hour = team.cost_per_hour.value_or(0.0) + *rates.cost_per_hour;
+        team.add_cost(rates.cost_per_hour);
         if (const auto seat = budget.seat_of(deployment->name()))
             team.wanted_gpus += budget.shared().wanted(*seat).value_or(Gpus{0}).count();
     }
+    const ledger::NodeRates paid = nodes.meter().rates().value_or(ledger::NodeRates{});
+    if (paid.bill) charge_teams(teams, *paid.bill, paid.cost_per_hour.has_value());
     w.key("teams").begin_array();
     for (const auto& [name, team] : teams) {
         const budget::Quota quota =
@@ -74,6 +106,7 @@ void write_teams(wire::JsonWriter& w, const std::vector<std::unique_ptr<ServedDe
         w.begin_object().member("namespace", name).member("models", team.models).member("gpus", team.gpus);
         w.member("measured_gpus", team.measured_gpus);
         w.member("wanted_gpus", team.wanted_gpus).member_or_null("gpu_limit", wire::count_of(quota.most));
+        if (paid.bill) write_paid_gpus(w, team.paid_gpus);
         w.member_or_null("cost_per_hour", team.cost_per_hour).end_object();
     }
     w.end_array();

@@ -12,11 +12,14 @@
 
 namespace dynaplan::app {
 
+class NodePlanner;
+
 // The members `models` and `models_listed` of GET /v1/status.
 void write_models(wire::JsonWriter&, const ModelTable&);
-// Its member `teams`: the sums of the models of each namespace that run or hold GPUs.
+// Its member `teams`: the sums of the models of each namespace that run or hold GPUs. If the nodes are
+// known, also its part of their bill.
 void write_teams(wire::JsonWriter&, const std::vector<std::unique_ptr<ServedDeployment>>&, const ModelTable&,
-                 const ServeBudget&);
+                 const ServeBudget&, NodePlanner&);
 
 // What the record says: that the model is not scaled, or that settings are refused.
 [[nodiscard]] explain::Conditions conditions_of(const ModelRecord&);

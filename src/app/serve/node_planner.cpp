@@ -9,7 +9,7 @@
 #include "app/adapters/jitter.hpp"
 #include "app/adapters/kube_access.hpp"
 #include "app/serve/served_deployment.hpp"
-#include "app/usage/gpu_price.hpp"
+#include "app/usage/usage_rates.hpp"
 #include "cluster/node_report.hpp"
 #include "connector/kube/clocks.hpp"
 
@@ -31,23 +31,6 @@ std::optional<Replicas> count_in(const ScaleTo& scale, const cluster::SurveyedWo
     if (!workload.pool.empty()) return count_of(scale.pools, std::string{workload.pool});
     return workload.role == Role::prefill ? scale.prefill : scale.decode;
 }
-
-// Looks the price of each GPU type up once, because a cluster has many nodes and few types.
-class NodePrices {
-public:
-    explicit NodePrices(const PriceConfig& config) : config_{config} {}
-
-    std::optional<double> of_a_gpu_on(const cluster::SurveyedNode& node) {
-        const auto [price, is_new] =
-            known_.try_emplace(node.entry != nullptr ? node.entry->facts.gpu_type : "");
-        if (is_new) price->second = gpu_price_of(config_, price->first);
-        return price->second;
-    }
-
-private:
-    const PriceConfig& config_;
-    std::map<std::string, std::optional<double>> known_;
-};
 
 }  // namespace
 
@@ -128,46 +111,34 @@ std::optional<ledger::NodeRates> NodePlanner::rates_of(const cluster::NodeSurvey
     const bool awaits_models = connector::uptime() - started_at_ < first_starts && models_start_();
     if (is_listing || awaits_pods || awaits_models || (survey.workloads().empty() && !survey.knows_cluster()))
         return std::nullopt;
-    ledger::NodeRates rates;
-    if (survey.knows_cluster()) rates = {.paid_nodes = 0.0, .cost_per_hour = ledger::GpuParts{}};
-    NodePrices prices{price_};
-    for (const cluster::SurveyedNode& node : survey.nodes()) {
-        rates.model_nodes += cluster::holds_models(survey, node) ? 1.0 : 0.0;
-        if (!rates.paid_nodes) continue;
-        *rates.paid_nodes += 1.0;
-        const std::optional<double> price = prices.of_a_gpu_on(node);
-        if (!price) rates.cost_per_hour.reset();
-        const auto [models, spare, other, idle] = cluster::gpus_of(survey, node);
-        const ledger::GpuParts parts{models, spare, other, idle};
-        for (std::size_t i = 0; i < parts.size(); ++i) {
-            rates.gpus.at(i) += parts.at(i);
-            if (rates.cost_per_hour) rates.cost_per_hour->at(i) += parts.at(i) * price.value_or(0.0);
-        }
-    }
-    return rates;
+    return node_rates_of(survey, price_);
 }
 
-void NodePlanner::price_models(const cluster::NodeSurvey& survey) {
-    priced_.clear();
-    if (price_.gpu_types.empty() || !survey.knows_cluster()) return;
-    NodePrices prices{price_};
-    for (const cluster::SurveyedNode& node : survey.nodes()) {
-        const std::optional<double> price = prices.of_a_gpu_on(node);
-        for (const std::size_t i : node.pods) {
-            if (survey.pods()[i].use != cluster::GpuUse::model) continue;
-            const auto gpus = static_cast<double>(survey.facts().pods[i].gpus.count());
-            PricedGpus& own = priced_[std::string{survey.pods()[i].owner}];
-            own.gpus += gpus;
-            own.cost =
-                own.cost && price ? std::optional{*own.cost + gpus * price.value_or(0.0)} : std::nullopt;
-        }
+// The planners of a standby ask for every replica, so that they take over without a change.
+bool NodePlanner::assume_leaders_asks(Workloads& all) {
+    bool changed = false;
+    for (std::size_t w = 0; w < all.list.size(); ++w) {
+        cluster::SurveyedWorkload& workload = all.list[w];
+        const runtime::Service& service = all.owners[w]->service();
+        const Replicas spare = std::min(workload.desired, spare_replicas(service, workload.role));
+        if (service.leading() || !workload.ask || spare == Replicas{0}) continue;
+        workload.ask = NodeAsk{workload.desired - spare, workload.desired - spare, spare};
+        changed = true;
     }
+    return changed;
 }
 
-std::optional<double> NodePlanner::gpu_price_on_nodes(const std::string& model) const {
-    const auto found = priced_.find(model);
-    if (found == priced_.end() || !found->second.cost || found->second.gpus <= 0.0) return std::nullopt;
-    return found->second.cost.value_or(0.0) / found->second.gpus;
+void NodePlanner::measure(const cluster::NodeSurvey& survey) {
+    if (cluster_) workload_gpus_ = workload_gpus_of(survey, price_, workload_gpus_);
+    const bool leads =
+        std::ranges::any_of(deployments_, [](const auto& one) { return one->service().leading(); });
+    meter_.observe({seconds_of(connector::uptime()), seconds_of(connector::wall_time())}, rates_of(survey),
+                   leads);
+}
+
+GpusOnNodes NodePlanner::gpus_on_nodes(const WorkloadKey& key) const {
+    const auto found = workload_gpus_.find(key);
+    return found != workload_gpus_.end() ? found->second : GpusOnNodes{};
 }
 
 void NodePlanner::plan() {
@@ -176,18 +147,18 @@ void NodePlanner::plan() {
     asks_.clear();
     std::vector<std::pair<ServedDeployment*, NodesPlanned>> events;
     {
-        const Workloads all = workloads();
+        Workloads all = workloads();
         const cluster::NodeSurvey planned = survey(all);
         for (std::size_t w = 0; w < all.list.size(); ++w) {
             if (events.empty() || events.back().first != all.owners[w])
                 events.emplace_back(all.owners[w], NodesPlanned{});
             if (all.list[w].ask) events.back().second.role[all.list[w].role] = planned.terms_of(w);
         }
-        price_models(planned);
-        const bool leads =
-            std::ranges::any_of(deployments_, [](const auto& one) { return one->service().leading(); });
-        meter_.observe({seconds_of(connector::uptime()), seconds_of(connector::wall_time())},
-                       rates_of(planned), leads);
+        if (assume_leaders_asks(all)) {
+            measure(survey(all));
+        } else {
+            measure(planned);
+        }
     }
     for (const auto& deployment : deployments_)
         asks_[deployment->name()] = deployment->service().planner().node_asks();
@@ -232,7 +203,8 @@ std::string NodePlanner::problem() const {
 }
 
 void NodePlanner::write_status(wire::JsonWriter& w) {
-    const Workloads all = workloads();
+    Workloads all = workloads();
+    assume_leaders_asks(all);
     const cluster::NodeSurvey planned = survey(all);
     std::vector<std::string> notes =
         cluster::node_notes(planned, connector::wall_time(),

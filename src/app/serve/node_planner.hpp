@@ -17,6 +17,7 @@
 
 #include "app/config/config_load.hpp"
 #include "app/usage/node_meter.hpp"
+#include "app/usage/node_rates.hpp"
 #include "cluster/node_survey.hpp"
 #include "connector/kube/cluster_watch.hpp"
 #include "runtime/removals.hpp"
@@ -41,8 +42,8 @@ public:
     // The pods that this decision of the deployment removes, as far as that can be known.
     [[nodiscard]] runtime::Removals choose(ServedDeployment&, const ScaleTo&);
     void set_prices(const PriceConfig& price) { price_ = price; }
-    // The mean price of the GPUs that the model's pods have, if their nodes are known and priced.
-    [[nodiscard]] std::optional<double> gpu_price_on_nodes(const std::string& model) const;
+    [[nodiscard]] const PriceConfig& prices() const { return price_; }
+    [[nodiscard]] GpusOnNodes gpus_on_nodes(const WorkloadKey&) const;
     void quiet();
     void finish(std::chrono::steady_clock::time_point until);
 
@@ -62,17 +63,15 @@ private:
     [[nodiscard]] std::string problem() const;
     void plan_after(std::chrono::milliseconds);
     void plan();
-    void price_models(const cluster::NodeSurvey&);
+    // Returns whether an ask has changed.
+    static bool assume_leaders_asks(Workloads&);
+    void measure(const cluster::NodeSurvey&);
 
     boost::asio::io_context& io_;
     const Deployments& deployments_;
     KubernetesConfig kubernetes_;
     PriceConfig price_;
-    struct PricedGpus {
-        double gpus = 0.0;
-        std::optional<double> cost = 0.0;
-    };
-    std::map<std::string, PricedGpus> priced_;  // by model
+    GpusByWorkload workload_gpus_;
     std::optional<connector::ClusterWatch> cluster_;
     NodeMeter meter_;
     std::map<std::string, PerRole<std::optional<NodeAsk>>> asks_;  // of the last plan, by deployment

@@ -83,7 +83,7 @@ void answer_from_ledgers(const OperatorScope& scope, const std::shared_ptr<int>&
     ++waiting_in_process;
     NamedLedgers ledgers;
     for (ServedDeployment* deployment : scope.deployments()) {
-        if (deployment->service().leading()) deployment->meter().flush();
+        deployment->meter().write_due(deployment->service().leading());
         ledgers.emplace_back(deployment->display_name(), deployment->meter().ledger());
     }
     auto answer = std::make_shared<net::Reply>(std::move(reply));
@@ -167,7 +167,7 @@ void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waitin
             net::error_response(net::http_status::unprocessable,
                                 "that is more than 100,000 hours; name a deployment, or shorten the period"));
     }
-    if (scope.nodes != nullptr) scope.nodes->meter().flush();
+    if (scope.nodes != nullptr) scope.nodes->meter().write_due();
     const auto nodes = scope.nodes != nullptr ? scope.nodes->meter().ledger() : nullptr;
     answer_from_ledgers(scope, waiting, std::move(reply),
                         [period, nodes, folder = scope.journal_dir](const NamedLedgers& ledgers) {

@@ -243,12 +243,11 @@ void ServedDeployment::measure_usage() {
         return kubernetes_ ? kubernetes_->fleet().holding(role, pool) : std::nullopt;
     };
     const auto type_of = [this](Role role, const std::string& pool) { return gpu_types(role, pool).next; };
-    PriceConfig price = config_.price;
-    if (!price.gpu_types.empty()) {  // for pods that select no type
-        if (const auto on_nodes = parts_.nodes.gpu_price_on_nodes(display_name())) price.gpu = on_nodes;
-    }
+    const auto on_nodes = [this](Role role, const std::string& pool) {
+        return parts_.nodes.gpus_on_nodes({display_name(), role, pool});
+    };
     std::optional<ledger::Rates> rates =
-        rates_of(*service_, price, holding, config_.pools, type_of, restored_at_);
+        rates_of(*service_, config_.price, holding, config_.pools, type_of, restored_at_, on_nodes);
     // The limit that a shared budget grants follows the planner's own wishes, so it binds no baseline.
     const std::optional<DeploymentShare>& share = loaded_.share;
     const std::int64_t budget =

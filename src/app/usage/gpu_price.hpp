@@ -10,6 +10,12 @@
 
 namespace dynaplan::app {
 
+// What the nodes of a workload's pods say of its GPUs, as means.
+struct GpusOnNodes {
+    double share = 1.0;             // of an installed GPU, for each unit that a pod requests
+    std::optional<double> price{};  // of an installed GPU
+};
+
 // `type` is as a pod selects it or a node is labelled, and matches the names as in gpu_budgets.
 [[nodiscard]] inline std::optional<double> gpu_price_of(const PriceConfig& price, std::string_view type) {
     budget::Quotas listed;

@@ -1,6 +1,7 @@
 // Keeps the ledger of a process's nodes (proto/ledger.md), and has it written beside the loop.
 //
-// Only a leader writes. Its first sample also fills the time of a restart or a failover. The loop's thread.
+// A standby writes late, as for a model's ledger. A first sample also fills the time of a restart. The loop's
+// thread.
 #pragma once
 
 #include <functional>
@@ -24,7 +25,7 @@ namespace dynaplan::app {
 class NodeLedger {
 public:
     // Without a path, the hours stay in memory.
-    explicit NodeLedger(std::optional<std::string> path);
+    explicit NodeLedger(const std::optional<std::string>& path);
 
     // Returns what went wrong, or nothing.
     [[nodiscard]] std::string add(const std::vector<ledger::NodeSample>&);
@@ -32,16 +33,19 @@ public:
 
 private:
     RecordRing<ledger::NodeHour> hours_;
+    RecordRing<ledger::BillHour> bills_;
 };
 
 class NodeMeter {
 public:
-    NodeMeter(std::optional<std::string> path, UsageMeter::Parts);
+    NodeMeter(const std::optional<std::string>& path, UsageMeter::Parts);
 
     // Call about once a second. Without rates, no model's pods are known.
     void observe(UsageMeter::Moment, const std::optional<ledger::NodeRates>&, bool leading);
     // The future is ready when all that was observed is written.
     std::future<void> flush();
+    // Writes what need not wait for the leader.
+    void write_due();
 
     [[nodiscard]] const std::optional<ledger::NodeRates>& rates() const { return rates_; }
     // Since the start of the process.
@@ -50,12 +54,15 @@ public:
     [[nodiscard]] std::shared_ptr<const NodeLedger> ledger() const { return ledger_; }
 
 private:
+    std::future<void> write(std::size_t samples);
+
     UsageMeter::Parts parts_;
     std::shared_ptr<NodeLedger> ledger_;
     std::optional<ledger::NodeRates> rates_;
     double observed_at_ = 0.0;
     double written_at_ = 0.0;
-    int writes_ = 0;  // under way
+    std::size_t due_ = 0;  // the first samples of `waiting_`
+    int writes_ = 0;       // under way
     std::vector<ledger::NodeSample> waiting_;
     ledger::NodeTotals totals_;
     std::string trouble_;

@@ -33,7 +33,8 @@ public:
         std::int64_t records = 0;
         std::int64_t kept_in_memory = 0;  // while they cannot be written
         std::int64_t per_hour = 1;
-        std::int64_t first_slot = 0;  // the file has other records before it
+        std::int64_t first_slot = 0;                  // the file has other records before it
+        std::size_t bytes = wire::ring_record_bytes;  // of a record
     };
 
     // Without a path, the records stay in memory.
@@ -100,7 +101,7 @@ public:
 
 private:
     [[nodiscard]] off_t offset_of(std::int64_t index) const {
-        return (format_.first_slot + index % format_.records) * static_cast<off_t>(wire::ring_record_bytes);
+        return (format_.first_slot + index % format_.records) * static_cast<off_t>(format_.bytes);
     }
 
     // The slots of the indexes from `first` to before `end`.
@@ -115,7 +116,7 @@ private:
         constexpr std::int64_t most = 128;
         const std::int64_t count =
             std::min({last - first + 1, format_.records - first % format_.records, most});
-        std::string bytes(static_cast<std::size_t>(count) * wire::ring_record_bytes, '\0');
+        std::string bytes(static_cast<std::size_t>(count) * format_.bytes, '\0');
         const ssize_t size = ::pread(file, bytes.data(), bytes.size(), offset_of(first));
         if (size < 0) return {first, first + 1};
         bytes.resize(static_cast<std::size_t>(size));
@@ -127,8 +128,8 @@ private:
                                                                  std::int64_t index) const {
         if (!slots.bytes) return tl::unexpected{wire::NoRecord::damaged};
         const std::string_view bytes = *slots.bytes;
-        const std::size_t at = static_cast<std::size_t>(index - slots.first) * wire::ring_record_bytes;
-        auto record = format_.decode(bytes.substr(std::min(at, bytes.size()), wire::ring_record_bytes));
+        const std::size_t at = static_cast<std::size_t>(index - slots.first) * format_.bytes;
+        auto record = format_.decode(bytes.substr(std::min(at, bytes.size()), format_.bytes));
         if (record && record->index != index) return tl::unexpected{wire::NoRecord::empty};
         return record;
     }

@@ -9,8 +9,6 @@ namespace dynaplan::app {
 
 namespace {
 
-constexpr double write_interval_s = 10.0;
-constexpr double standby_delay_s = 3 * write_interval_s;
 constexpr double summary_interval_s = 300.0;
 constexpr double clock_jump_s = 2.0;           // a smaller difference between the clocks is an adjustment
 constexpr std::size_t most_waiting = 100'000;  // samples, behind a disk that hangs: about a day
@@ -31,7 +29,8 @@ void UsageMeter::count_until(Moment now) {
     }
     // A process that stood still has seen nothing.
     if (!rates_ || seconds > ledger::longest_restart_s || now.unix_s < seconds) return;
-    totals_.add(*rates_, seconds);
+    const ledger::Rates billed = ledger::in_installed_gpus(*rates_);
+    totals_.add(billed, seconds);
     const double requests = rates_->requests * seconds;
     if (rates_->attainment) {
         missed_requests_ += std::max(1.0 - *rates_->attainment, 0.0) * requests;
@@ -40,7 +39,7 @@ void UsageMeter::count_until(Moment now) {
     }
     const bool first = !std::exchange(counted_, true);
     if (waiting_.size() < most_waiting)
-        waiting_.push_back({jumped ? now.unix_s - seconds : last_.unix_s, now.unix_s, *rates_, first});
+        waiting_.push_back({jumped ? now.unix_s - seconds : last_.unix_s, now.unix_s, billed, first});
 }
 
 void UsageMeter::observe(Moment now, const std::optional<ledger::Rates>& rates, bool leading) {
@@ -58,10 +57,7 @@ void UsageMeter::observe(Moment now, const std::optional<ledger::Rates>& rates, 
         if (trouble_.empty()) trouble_ = "the disk does not answer; new samples wait in memory";
         return;
     }
-    const auto recent = [&](const ledger::Sample& sample) {
-        return !leading && std::abs(now.unix_s - sample.to) < standby_delay_s;
-    };
-    write(static_cast<std::size_t>(std::ranges::find_if(waiting_, recent) - waiting_.begin()));
+    write_due(leading);
     if (!counted_ || (summarized_at_ && now.steady_s - *summarized_at_ < summary_interval_s)) return;
     summarized_at_ = now.steady_s;
     summarize_last_day(now.unix_s);
@@ -91,6 +87,13 @@ void UsageMeter::summarize_last_day(double unix_s) {
 }
 
 std::future<void> UsageMeter::flush() { return write(waiting_.size()); }
+
+void UsageMeter::write_due(bool leading) {
+    const auto recent = [&](const ledger::Sample& sample) {
+        return !leading && std::abs(last_.unix_s - sample.to) < standby_delay_s;
+    };
+    write(static_cast<std::size_t>(std::ranges::find_if(waiting_, recent) - waiting_.begin()));
+}
 
 std::future<void> UsageMeter::write(std::size_t samples) {
     const auto done = std::make_shared<std::promise<void>>();

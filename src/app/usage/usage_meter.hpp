@@ -21,6 +21,8 @@ class UsageMeter {
 public:
     using Post = std::function<void(std::function<void()>)>;
     static constexpr std::size_t most_gpu_changes = 256;
+    static constexpr double write_interval_s = 10.0;
+    static constexpr double standby_delay_s = 3 * write_interval_s;
     struct Parts {
         Post to_disk;  // the one thread that uses ledgers
         Post to_loop;  // from any thread; the task is dropped once the meter is gone
@@ -47,6 +49,8 @@ public:
     }
     // Writes all that was observed. The future is ready when that is done.
     std::future<void> flush();
+    // Writes what need not wait for the leader.
+    void write_due(bool leading);
 
     [[nodiscard]] const std::optional<ledger::Rates>& rates() const { return rates_; }
     // Since the start of the process.

@@ -30,10 +30,11 @@ struct Part {
         held_gpus -= spare_gpus;
     }
     void price_gpus(std::optional<double> each) {
-        if (!price && each) price = *each * (held > 0.0 ? held_gpus / held : gpus);
+        if (!price && each) price = *each * gpu_share * (held > 0.0 ? held_gpus / held : gpus);
     }
     double held_gpus = 0.0;
     double spare_gpus = 0.0;
+    double gpu_share = 1.0;
     bool prepaid = false;
 };
 
@@ -47,11 +48,17 @@ double amount(double value) {
 
 std::vector<Part> parts_of(const runtime::Service& service, Role role, const RoleWhy& why,
                            const PriceConfig& price, const Holdings& holdings,
-                           std::span<const PoolPlace> places, const GpuTypeOf& type_of) {
+                           std::span<const PoolPlace> places, const GpuTypeOf& type_of,
+                           const GpusOnNodesOf& on_nodes_of) {
     const auto complete = [&](Part& part, const std::string& pool) {
         part.count(holdings(role, pool));
-        if (why.stages) part.set_aside(real(why.stages->spare));
-        part.price_gpus(gpu_price_of(price, type_of && !price.gpu_types.empty() ? type_of(role, pool) : ""));
+        part.set_aside(real(spare_replicas(service, role)));
+        const GpusOnNodes on_nodes = on_nodes_of ? on_nodes_of(role, pool) : GpusOnNodes{};
+        part.gpu_share = on_nodes.share;
+        PriceConfig own = price;
+        if (on_nodes.price && !price.gpu_types.empty())
+            own.gpu = on_nodes.price;  // for pods that select no type
+        part.price_gpus(gpu_price_of(own, type_of && !price.gpu_types.empty() ? type_of(role, pool) : ""));
     };
     const plan::Planner& planner = service.planner();
     const std::vector<PoolConfig>& pools = planner.config().pools;
@@ -134,12 +141,14 @@ double add_role(const std::vector<Part>& parts, const RoleWhy& why, ledger::Role
     };
     double units = 0.0;
     double gpus = 0.0;
+    double installed_gpus = 0.0;
     double cost = 0.0;
     double prepaid = 0.0;
     for (const Part& part : parts) {
         role.ready += part.ready * in_units(part.rps);
         units += part.held * in_units(part.rps);
         gpus += part.held_gpus;
+        installed_gpus += part.held_gpus * part.gpu_share;
         rates.spare_gpus += part.spare_gpus;
         rates.gpus += part.spare_gpus;
         cost += part.held * part.price.value_or(0.0);
@@ -150,7 +159,9 @@ double add_role(const std::vector<Part>& parts, const RoleWhy& why, ledger::Role
     role.replica_price = units > 0.0    ? (cost - prepaid) / units
                          : unit.prepaid ? 0.0
                                         : unit.price.value_or(0.0);
+    role.gpu_share = gpus > 0.0 ? installed_gpus / gpus : unit.gpu_share;
     rates.gpus += gpus;
+    if (gpus > 0.0) rates.gpu_share = std::lerp(rates.gpu_share, role.gpu_share, gpus / rates.own_gpus());
     if (rates.cost_per_hour) *rates.cost_per_hour += cost;
     rates.prepaid_per_hour += prepaid;
     return in_units(why.engine_rps);
@@ -204,9 +215,17 @@ bool is_sized_for_backlog(const RoleWhy& why) {
 
 }  // namespace
 
+Replicas spare_replicas(const runtime::Service& service, Role role) {
+    const std::optional<DiagnosticsReport>& report = service.diagnostics();
+    if (!report || service.planner().paused(role)) return Replicas{0};
+    const std::optional<RoleWhy>& why = report->why.role[role];
+    return why && why->stages ? why->stages->spare : Replicas{0};
+}
+
 std::optional<ledger::Rates> rates_of(const runtime::Service& service, const PriceConfig& price,
                                       const Holdings& holdings, std::span<const PoolPlace> places,
-                                      const GpuTypeOf& type_of, std::optional<TimePoint> restored_at) {
+                                      const GpuTypeOf& type_of, std::optional<TimePoint> restored_at,
+                                      const GpusOnNodesOf& on_nodes_of) {
     const std::optional<DiagnosticsReport>& report = service.diagnostics();
     if (!report) return std::nullopt;
     const PlannerConfig& config = service.planner().config();
@@ -223,7 +242,8 @@ std::optional<ledger::Rates> rates_of(const runtime::Service& service, const Pri
                              service.planner().inventory(role).ready;
         if (!counted && !rejects) return std::nullopt;
         const RoleWhy why = report->why.role[role].value_or(RoleWhy{});
-        const std::vector<Part> parts = parts_of(service, role, why, price, holdings, places, type_of);
+        const std::vector<Part> parts =
+            parts_of(service, role, why, price, holdings, places, type_of, on_nodes_of);
         if (parts.empty()) return std::nullopt;
         const double units = add_role(parts, why, rates.role[role], rates);
         set_load(why, curable_rejections(*report, why), units, config, rates.role[role]);

@@ -28,12 +28,6 @@ std::string names_text(const std::set<std::string_view>& names) {
     return named < names.size() ? text + " and " + std::to_string(names.size() - named) + " more" : text;
 }
 
-// The installed GPUs for each unit that a pod requests.
-double unit_of(const SurveyedNode& node) {
-    if (node.entry == nullptr || node.entry->facts.capacity == Gpus{0}) return 1.0;
-    return amount_of(node.entry->facts.gpus) / amount_of(node.entry->facts.capacity);
-}
-
 // The state of the node, and its sentence.
 std::pair<std::string_view, std::string> verdict_of(const NodeSurvey& survey, std::size_t position,
                                                     TimePoint now) {
@@ -88,6 +82,7 @@ std::string movable_note(const NodeSurvey& survey, const PriceOfType& price_of) 
 
 void write_uses(wire::JsonWriter& w, const NodeSurvey& survey, const SurveyedNode& node) {
     std::map<std::tuple<std::string_view, std::string_view>, std::pair<std::int64_t, double>> uses;
+    const double share = gpu_share_of(survey, node);
     for (const std::size_t i : node.pods) {
         const SurveyedPod& pod = survey.pods()[i];
         if (pod.is_guest) continue;
@@ -97,7 +92,7 @@ void write_uses(wire::JsonWriter& w, const NodeSurvey& survey, const SurveyedNod
                                                                         : "needed";
         auto& [pods, gpus] = uses[{pod.owner, use}];
         ++pods;
-        gpus += unit_of(node) * amount_of(survey.facts().pods[i].gpus);
+        gpus += share * amount_of(survey.facts().pods[i].gpus);
     }
     w.key("uses").begin_array();
     for (const auto& [key, sum] : uses) {
@@ -109,13 +104,23 @@ void write_uses(wire::JsonWriter& w, const NodeSurvey& survey, const SurveyedNod
 
 }  // namespace
 
+// Pods keep their units while a device plugin that restarts offers none.
+double gpu_share_of(const NodeSurvey& survey, const SurveyedNode& node) {
+    if (node.entry == nullptr) return 1.0;
+    const wire::GpuNode& facts = node.entry->facts;
+    Gpus held{0};
+    for (const std::size_t i : node.pods) held = held + survey.facts().pods[i].gpus;
+    return amount_of(facts.gpus) / amount_of(std::max({facts.gpus, facts.capacity, held}));
+}
+
 NodeGpus gpus_of(const NodeSurvey& survey, const SurveyedNode& node) {
     NodeGpus gpus;
+    const double share = gpu_share_of(survey, node);
     for (const std::size_t i : node.pods) {
         const GpuUse use = survey.pods()[i].use;
         (use == GpuUse::model   ? gpus.models
          : use == GpuUse::spare ? gpus.spare
-                                : gpus.other) += unit_of(node) * amount_of(survey.facts().pods[i].gpus);
+                                : gpus.other) += share * amount_of(survey.facts().pods[i].gpus);
     }
     if (node.entry != nullptr)
         gpus.idle = std::max(0.0, amount_of(node.entry->facts.gpus) - gpus.models - gpus.spare - gpus.other);

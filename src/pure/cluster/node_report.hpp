@@ -11,6 +11,9 @@
 
 namespace dynaplan::cluster {
 
+// The part of an installed GPU that a pod gets for each unit that it requests.
+[[nodiscard]] double gpu_share_of(const NodeSurvey&, const SurveyedNode&);
+
 // In installed GPUs, so a MIG slice is a part of one. They add up to the node's GPUs.
 struct NodeGpus {
     double models = 0.0;

@@ -169,6 +169,7 @@ void UsageJson::add(const std::string& deployment, const Excerpt& excerpt) {
     const Summary summary = summarize(excerpt.hours, excerpt.history, period_.what_ifs, excerpt.baselines);
     total_.add(summary);
     deployments_ += 1.0;
+    longest_s_ = std::max(longest_s_, summary.totals.seconds);
     auto& [models, of_namespace] = namespaces_[excerpt.name_space];
     ++models;
     of_namespace.add(summary.totals);
@@ -231,7 +232,7 @@ std::string UsageJson::finish(const NodeExcerpt& nodes) {
         write_totals(w_, sums.second);
         w_.end_object();
     }
-    write_node_usage(w_.end_array(), nodes);
+    write_node_usage(w_.end_array(), nodes, longest_s_);
     w_.key("total").begin_object();
     write_summary(w_, total_, deployments_ * length_s());
     write_what_ifs(w_, total_, period_.what_ifs);

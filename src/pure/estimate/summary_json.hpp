@@ -53,6 +53,7 @@ private:
     wire::JsonWriter w_{text_};
     Summary total_;
     double deployments_ = 0.0;
+    double longest_s_ = 0.0;  // that one of them has data for
     std::map<std::string, std::pair<std::int64_t, ledger::Totals>>
         namespaces_;  // with their numbers of models
 };

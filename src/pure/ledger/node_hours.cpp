@@ -21,6 +21,26 @@ void each_number(const auto& visit, auto&... totals) {
     }
 }
 
+// Calls `add(hour, seconds)` for each hour that lacks some of the sample's time.
+void count_new_time(auto& hours, const NodeSample& sample, const auto& add) {
+    double from = std::max(0.0, sample.at - sample.seconds);
+    const auto later = hours.upper_bound(hour_of(from));
+    if (later != hours.begin() && std::prev(later)->second.counted_until >= from - longest_restart_s)
+        from = std::prev(later)->second.counted_until;
+    for (std::int64_t index = hour_of(from); index <= hour_of(sample.at); ++index) {
+        const double begin = static_cast<double>(index) * hour_s;
+        const double end = std::min(sample.at, begin + hour_s);
+        const auto known = hours.find(index);
+        const double seconds =
+            end - std::max(from, known != hours.end() ? known->second.counted_until : begin);
+        if (seconds <= 0.0) continue;
+        auto& hour = hours[index];
+        hour.index = index;
+        hour.counted_until = end;
+        add(hour, seconds);
+    }
+}
+
 }  // namespace
 
 void NodeTotals::add(const NodeRates& rates, double duration_s) {
@@ -41,22 +61,22 @@ void NodeTotals::add(const NodeTotals& other) {
 }
 
 void record(NodeHours& hours, const NodeSample& sample) {
-    double from = std::max(0.0, sample.at - sample.seconds);
-    const auto later = hours.upper_bound(hour_of(from));
-    if (later != hours.begin() && std::prev(later)->second.counted_until >= from - longest_restart_s)
-        from = std::prev(later)->second.counted_until;
-    for (std::int64_t index = hour_of(from); index <= hour_of(sample.at); ++index) {
-        const double begin = static_cast<double>(index) * hour_s;
-        const double end = std::min(sample.at, begin + hour_s);
-        const auto known = hours.find(index);
-        const double seconds =
-            end - std::max(from, known != hours.end() ? known->second.counted_until : begin);
-        if (seconds <= 0.0) continue;
-        NodeHour& hour = hours[index];
-        hour.index = index;
-        hour.counted_until = end;
-        hour.totals.add(sample.rates, seconds);
-    }
+    count_new_time(hours, sample,
+                   [&](NodeHour& hour, double seconds) { hour.totals.add(sample.rates, seconds); });
+}
+
+void record(BillHours& hours, const NodeSample& sample) {
+    count_new_time(hours, sample, [&](BillHour& hour, double seconds) {
+        if (!sample.rates.bill) return;
+        for (const auto& [payer, charge] : *sample.rates.bill) hour.bill[payer].add(charge, seconds / hour_s);
+    });
+}
+
+Bill bill_of(const NodeHour& hour, const BillHours& bills) {
+    GpuParts gpu_hours = hour.totals.gpu_s;
+    for (double& part : gpu_hours) part /= hour_s;
+    const auto known = bills.find(hour.index);
+    return completed(known != bills.end() ? known->second.bill : Bill{}, gpu_hours, hour.totals.cost);
 }
 
 std::string encode_node_hour(const NodeHour& hour) {

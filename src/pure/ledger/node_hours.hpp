@@ -1,22 +1,18 @@
 // What a cluster's GPU nodes cost, by the hour, and its record (proto/ledger.md). Times are Unix seconds.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include <tl/expected.hpp>
 
-#include "wire/journal/ring_record.hpp"
+#include "ledger/bill.hpp"
 
 namespace dynaplan::ledger {
-
-// The parts of the GPUs that are paid for, in the order of the record.
-inline constexpr std::array<std::string_view, 4> gpu_part_names{"models", "spare", "other", "idle"};
-using GpuParts = std::array<double, gpu_part_names.size()>;
 
 struct NodeRates {
     double model_nodes = 0.0;  // that hold a pod of a model
@@ -24,6 +20,7 @@ struct NodeRates {
     std::optional<double> paid_nodes{};
     GpuParts gpus{};
     std::optional<GpuParts> cost_per_hour{};
+    std::shared_ptr<const Bill> bill{};  // of the GPUs in use; many samples have the same
 };
 
 struct NodeTotals {
@@ -54,6 +51,10 @@ struct NodeSample {
 // Adds the time that is not counted yet. A gap of up to longest_restart_s before the sample gets its rates
 // too, so `hours` must have the hours of that time.
 void record(NodeHours&, const NodeSample&);
+void record(BillHours&, const NodeSample&);
+
+// The hour in GPU-hours, by those of its payers that are known.
+[[nodiscard]] Bill bill_of(const NodeHour&, const BillHours&);
 
 [[nodiscard]] std::string encode_node_hour(const NodeHour&);
 [[nodiscard]] tl::expected<NodeHour, wire::NoRecord> decode_node_hour(std::string_view bytes);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace dynaplan::ledger {
 
@@ -86,6 +87,14 @@ void apply_gpu_budget(Rates& rates, double gpus) {
             own.maximum =
                 std::clamp((gpus - taken * other.replica_gpus) / own.replica_gpus, 0.0, own.maximum);
     }
+}
+
+Rates in_installed_gpus(Rates rates) {
+    rates.gpus *= rates.gpu_share;
+    rates.spare_gpus *= std::exchange(rates.gpu_share, 1.0);
+    for (const Role role : all_roles)
+        rates.role[role].replica_gpus *= std::exchange(rates.role[role].gpu_share, 1.0);
+    return rates;
 }
 
 void Totals::add(const Rates& rates, double duration_s) {

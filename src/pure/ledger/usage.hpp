@@ -26,6 +26,7 @@ struct RoleRates {
     double minimum = 0.0;
     double maximum = backtest::RoleTerms{}.maximum;
     double batch_load = 0.0;  // within leases, which `load` leaves out
+    double gpu_share = 1.0;   // the part of an installed GPU that each of `replica_gpus` is
 };
 
 struct Rates {
@@ -41,12 +42,15 @@ struct Rates {
     double startup_s = backtest::Terms{}.startup_s;
     double batch_tokens = 0.0;  // a part of `tokens`
     double spare_gpus = 0.0;    // a part of `gpus`, which is charged to the nodes and not to the model
+    double gpu_share = 1.0;     // the same as that of a role, for `gpus`
 
     [[nodiscard]] double own_gpus() const { return gpus - spare_gpus; }
 };
 
 // Lowers each role's maximum to what this budget leaves beside the load of the other role.
 void apply_gpu_budget(Rates&, double gpus);
+// A budget counts a MIG slice or a shared GPU as one GPU. A ledger counts the part that it is.
+[[nodiscard]] Rates in_installed_gpus(Rates);
 
 struct Totals {
     double seconds = 0.0;  // with data

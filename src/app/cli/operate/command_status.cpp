@@ -87,20 +87,6 @@ void add_states(std::vector<TextRow>& rows, const nlohmann::ordered_json& models
     }
 }
 
-std::string teams_text(const nlohmann::ordered_json& teams) {
-    if (teams.size() < 2) return "";
-    std::vector<TextRow> rows{{"NAMESPACE", "MODELS", "GPUS", "WANTED", "LIMIT", "COST/H"}};
-    for (const auto& team : teams) {
-        rows.push_back({team.value("namespace", "")});
-        for (const char* key : {"models", "gpus", "wanted_gpus", "gpu_limit", "cost_per_hour"})
-            rows.back().push_back(figure_text(number_at(team, key)));
-        if (const double measured = team.value("measured_gpus", 0.0); measured > 0.0)
-            rows.back()[2] =
-                figure_text(team.value("gpus", 0.0) - measured) + " + " + figure_text(measured) + " measured";
-    }
-    return '\n' + table_text(rows);
-}
-
 std::string condition_text(const nlohmann::ordered_json& condition) {
     const std::string remedy = condition.value("remedy", "");
     return condition.value("message", "") + (remedy.empty() ? "" : ' ' + remedy);
@@ -141,7 +127,7 @@ std::string status_text(const nlohmann::ordered_json& status) {
     }
     const auto budget = number_at(status, "budget");
     add_states(rows, status.value("models", nlohmann::ordered_json::array()));
-    return table_text(rows) + teams_text(status.value("teams", nlohmann::ordered_json::array())) +
+    return table_text(rows) + teams_text(status) +
            (budget && gpus ? figure_text(gpus) + " of " + figure_text(budget) + " GPUs are in use.\n" : "") +
            notes + node_status_text(status);
 }

@@ -120,6 +120,8 @@ std::string savings_text(const ordered_json& usage) {
 std::string namespaces_text(const ordered_json& usage) {
     const ordered_json namespaces = usage.value("namespaces", ordered_json::array());
     if (namespaces.size() < 2) return {};
+    // The table of the nodes' bill has the same costs then, and more.
+    if (usage.contains("nodes") && usage.at("nodes").value("bill_is_complete", false)) return {};
     std::vector<TextRow> rows{{"NAMESPACE", "MODELS", "GPU-HOURS", "COST", "REQUESTS", "ATTAINMENT"}};
     for (const ordered_json& row : namespaces) {
         const std::string name = row.value("namespace", "");
@@ -176,6 +178,24 @@ std::string csv_name(const std::string& name) {
     return (formula ? "\"'" : "\"") + boost::algorithm::replace_all_copy(printable(name), "\"", "\"\"") + '"';
 }
 
+// Adds a row for each line of the nodes' bill that no model's row has. It has the columns of `like`.
+void add_bill_rows(const ordered_json& bill, ordered_json like, const auto& add) {
+    for (ordered_json& value : like)
+        value = value.is_number() || value.is_null() ? ordered_json{} : ordered_json("");
+    like.erase("from");
+    for (const ordered_json& line : bill) {
+        const std::string use = line.value("use", "");
+        if (use == "models") continue;
+        const std::string model = line.value("model", "");
+        for (const char* key : {"from", "gpu_hours", "cost"}) {
+            if (line.contains(key)) like[key] = line.at(key);
+        }
+        add(ordered_json{{"name", (model.empty() ? "(" : model + " (") + use + ')'},
+                         {"namespace", line.value("namespace", "")}},
+            like);
+    }
+}
+
 std::string usage_csv(const ordered_json& usage, bool hourly) {
     std::string head;
     std::string lines;
@@ -195,9 +215,13 @@ std::string usage_csv(const ordered_json& usage, bool hourly) {
         head += ",namespace";
         lines += ',' + csv_name(model.value("namespace", "")) + '\n';
     };
+    ordered_json last = ordered_json::object();
     for (const ordered_json& row : usage.at("deployments")) {
-        for (const ordered_json& one : hourly ? row.at("hourly") : ordered_json::array({row})) add(row, one);
+        for (const ordered_json& one : hourly ? row.at("hourly") : ordered_json::array({row}))
+            add(row, last = one);
     }
+    const ordered_json nodes = usage.value("nodes", ordered_json::object());
+    add_bill_rows(nodes.value(hourly ? "hourly_bill" : "bill", ordered_json::array()), last, add);
     return head + '\n' + lines;
 }
 
@@ -255,6 +279,10 @@ int run_usage(const UsageOptions& options) {
     for (const ordered_json& row : usage->at("deployments")) {
         for (const std::string& warning : row.value("warnings", std::vector<std::string>{}))
             tell_lines("warning: ", {printable(row.value("name", "") + ": " + warning)});
+    }
+    if (options.csv && usage->contains("nodes")) {
+        for (const std::string& warning : usage->at("nodes").value("warnings", std::vector<std::string>{}))
+            tell_lines("warning: ", {printable(warning)});
     }
     print_output(options.json  ? usage->dump() + '\n'
                  : options.csv ? usage_csv(*usage, options.hourly)

@@ -1,6 +1,7 @@
 #include "app/cli/operate/node_text.hpp"
 
 #include <cmath>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -26,23 +27,95 @@ TextRow node_row(const nlohmann::ordered_json& node) {
             owners.empty() ? "-" : owners, node.value("message", "")};
 }
 
+std::string sum_text(const nlohmann::ordered_json& parts) {
+    double sum = 0.0;
+    for (const auto& part : parts) sum += part.get<double>();
+    return figure_text(sum);
+}
+
+// As in "12 (4 spare, 2 other)".
+std::string team_paid_text(const nlohmann::ordered_json& parts) {
+    std::string some;
+    for (const char* key : {"spare", "other"}) {
+        if (number_at(parts, key) > 0.0)
+            some += (some.empty() ? " (" : ", ") + figure_text(number_at(parts, key)) + ' ' + key;
+    }
+    return sum_text(parts) + (some.empty() ? "" : some + ')');
+}
+
+TextRow team_row(const nlohmann::ordered_json& team) {
+    TextRow row{team.value("namespace", "")};
+    for (const char* key : {"models", "gpus", "wanted_gpus", "gpu_limit"})
+        row.push_back(figure_text(number_at(team, key)));
+    if (const double measured = team.value("measured_gpus", 0.0); measured > 0.0)
+        row[2] =
+            figure_text(team.value("gpus", 0.0) - measured) + " + " + figure_text(measured) + " measured";
+    if (team.contains("paid_gpus")) row.push_back(team_paid_text(team.at("paid_gpus")));
+    row.push_back(figure_text(number_at(team, "cost_per_hour")));
+    return row;
+}
+
+// Some lines of a bill.
+struct BillSum {
+    std::map<std::string, double> gpu_hours;  // by use
+    std::optional<double> cost;
+
+    void add(const nlohmann::ordered_json& line) {
+        for (const std::string& use : {line.value("use", ""), std::string{"total"}})
+            gpu_hours[use] += line.value("gpu_hours", 0.0);
+        if (const auto more = number_at(line, "cost")) cost = cost.value_or(0.0) + *more;
+    }
+    TextRow row(const std::string& name) {
+        TextRow cells{name};
+        for (const char* use : {"models", "spare", "other", "idle", "total"})
+            cells.push_back(figure_text(gpu_hours[use]));
+        cells.push_back(figure_text(cost));
+        return cells;
+    }
+};
+
+std::string bill_text(const nlohmann::ordered_json& bill) {
+    std::map<std::pair<bool, std::string>, BillSum> sums;  // the rows of no namespace come last
+    BillSum total;
+    for (const auto& line : bill) {
+        const std::string name = line.value("namespace", "");
+        const char* nobody = line.value("use", "") == "idle" ? "(idle)" : "(unknown)";
+        sums[{name.empty(), name.empty() ? nobody : name}].add(line);
+        total.add(line);
+    }
+    std::vector<TextRow> rows{{"NAMESPACE", "MODELS", "SPARE", "OTHER", "IDLE", "GPU-HOURS", "COST"}};
+    for (auto& [key, sum] : sums) rows.push_back(sum.row(key.second));
+    rows.push_back(total.row("total"));
+    return table_text(rows);
+}
+
 std::string paid_gpus_text(const nlohmann::ordered_json& nodes) {
     if (!nodes.contains("gpus")) return {};
     const auto& gpus = nodes.at("gpus");
-    const auto sum_of = [](const nlohmann::ordered_json& parts) {
-        double sum = 0.0;
-        for (const auto& part : parts) sum += part.get<double>();
-        return figure_text(sum);
-    };
     const auto part = [&gpus](const char* key) { return figure_text(number_at(gpus, key)); };
     return fmt::format(
         "{} with {} GPUs{}: {} for models, {} spare, {} for other workloads, {} idle.\n",
-        pluralized(std::ssize(nodes.at("list")), "node"), sum_of(gpus),
-        nodes.contains("cost_per_hour") ? ", for " + sum_of(nodes.at("cost_per_hour")) + " an hour" : "",
+        pluralized(std::ssize(nodes.at("list")), "node"), sum_text(gpus),
+        nodes.contains("cost_per_hour") ? ", for " + sum_text(nodes.at("cost_per_hour")) + " an hour" : "",
         part("models"), part("spare"), part("other"), part("idle"));
 }
 
 }  // namespace
+
+std::string teams_text(const nlohmann::ordered_json& status) {
+    const auto teams = status.value("teams", nlohmann::ordered_json::array());
+    if (teams.size() < 2) return "";
+    std::vector<TextRow> rows{{"NAMESPACE", "MODELS", "GPUS", "WANTED", "LIMIT", "COST/H"}};
+    for (const auto& team : teams) rows.push_back(team_row(team));
+    if (!teams.front().contains("paid_gpus")) return '\n' + table_text(rows);
+    rows.front().insert(rows.front().end() - 1, "PAID GPUS");
+    const auto idle = [&status](const std::string& key) {
+        const nlohmann::ordered_json::json_pointer path{"/nodes/" + key};
+        return figure_text(status.contains(path) ? number_at(status.at(path), "idle") : std::nullopt);
+    };
+    rows.push_back({"(idle)", "-", "-", "-", "-", idle("gpus"), idle("cost_per_hour")});
+    return '\n' + table_text(rows);
+}
 
 std::string node_status_text(const nlohmann::ordered_json& status) {
     constexpr std::size_t most_shown = 20;
@@ -81,6 +154,7 @@ std::string node_usage_text(const nlohmann::ordered_json& usage) {
                  figure_text(number_at(part, "cost"))});
         }
         text += table_text(rows);
+        if (nodes.contains("bill")) text += '\n' + bill_text(nodes.at("bill"));
     }
     text += printable(nodes.value("summary", "")) + '\n';
     for (const std::string& warning : nodes.value("warnings", std::vector<std::string>{}))

@@ -85,7 +85,7 @@ function writeUsage(usage) {
   const [from, to] = [usage.from, usage.to].map((time) => timeZone.text(Date.parse(time)).slice(0, 16));
   fill('usage', [element('h2', 'Cost'), element('p', `${from} to ${to} ${timeZone.name()}. GPU-hours include replicas that were starting or stopping.`),
                  labelledTable('Cost', ['Model', ...names.map((name) => ({name, kind: 'number'}))], rows),
-                 element('p', `${USEFUL_TIME}${withBatch ? ' It includes batch work.' : ''}`), ...namespaceCosts(usage.namespaces),
+                 element('p', `${USEFUL_TIME}${withBatch ? ' It includes batch work.' : ''}`), ...namespaceCosts(usage),
                  ...nodeCosts(usage.nodes), ...savingTable(usage),
                  ...usageNotes(usage.deployments).map((text) => note(text, 'warn'))]);
   // On a model's page the card is folded. Notes only qualify its figures, but warnings must be seen.

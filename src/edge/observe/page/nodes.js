@@ -68,21 +68,36 @@ function nodePicture({nodes, shared_gpus: {models}}) {
           ...notes.map((text) => note(text, 'warn'))];
 }
 
+// The rows of no namespace come last.
+function billTable(bill) {
+  const nameOf = ({namespace, use}) => namespace || (use === 'idle' ? '(idle)' : '(unknown)');
+  const names = new Set([...bill.filter((line) => line.namespace), ...bill.filter((line) => !line.namespace)].map(nameOf));
+  const cells = (name, lines) => [
+    name, ...PAID_PARTS.map(([key]) => amount(sumOf(lines.filter(({use}) => key === 'total' || use === key), (line) => line.gpu_hours))),
+    lines.some(({cost}) => cost === null) ? '–' : amount(sumOf(lines, (line) => line.cost))];
+  const rows = [...names].map((name) => cells(name, bill.filter((line) => nameOf(line) === name)));
+  const figures = [...PAID_PARTS.slice(0, -1).map(([, name]) => name), 'GPU-hours', 'Cost'].map((name) => ({name, kind: 'number'}));
+  return [element('h2', 'Cost by namespace'),
+          labelledTable('Cost by namespace', ['Namespace', ...figures], [...rows, cells(element('strong', 'Total'), bill)])];
+}
+
 function nodeCosts(nodes) {
   if (!nodes) return [];
-  const {paid, summary, warnings} = nodes;
+  const {paid, bill, summary, warnings} = nodes;
   const cells = ([key, name]) => [key === 'total' ? element('strong', name) : name, amount(paid[key].gpu_hours),
                                   paid.total.gpu_hours ? `${Math.round(100 * paid[key].gpu_hours / paid.total.gpu_hours)}%` : '–', orDash(paid[key].cost, amount)];
   const columns = ['Paid for', ...['GPU-hours', 'Share', 'Cost'].map((name) => ({name, kind: 'number'}))];
   return [element('h2', 'Cost of the nodes'), ...(paid ? [labelledTable('Cost of the nodes', columns, PAID_PARTS.map(cells))] : []),
-          element('p', summary), ...warnings.map((text) => note(text, 'warn'))];
+          element('p', summary), ...(bill ? billTable(bill) : []), ...warnings.map((text) => note(text, 'warn'))];
 }
 
-function namespaceCosts(namespaces = []) {
-  if (namespaces.length < 2) return [];
+// A complete bill of the nodes has the same costs, and more.
+function namespaceCosts({namespaces = [], nodes}) {
+  if (namespaces.length < 2 || nodes?.bill_is_complete) return [];
+  const title = nodes?.bill ? 'Cost of the models by namespace' : 'Cost by namespace';
   const columns = ['Namespace', ...['Models', 'GPU-hours', 'Cost', 'Requests', 'Attainment'].map((name) => ({name, kind: 'number'}))];
   const rows = namespaces.map((row) => [row.namespace || '–', String(row.models), orDash(row.gpu_hours, amount),
                                         orDash(row.cost, amount) + (row.cost === null || isPriced(row) ? '' : ' (part)'),
                                         orDash(row.requests, amount), orDash(row.attainment, percentText)]);
-  return [element('h2', 'Cost by namespace'), labelledTable('Cost by namespace', columns, rows)];
+  return [element('h2', title), labelledTable(title, columns, rows)];
 }

@@ -52,10 +52,18 @@ function modelTable(models, now) {
 
 const teamGpus = ({gpus, measured_gpus: measured}) => [amount(gpus - measured), ...(measured ? [element('small', ` + ${amount(measured)} only measured`)] : [])];
 
-function teamTable(teams = []) {
+function teamPaidGpus({models, spare, other}) {
+  const some = Object.entries({spare, other}).filter(([, gpus]) => gpus > 0).map(([use, gpus]) => `${amount(gpus)} ${use}`);
+  return [amount(models + spare + other), ...(some.length ? [element('small', ` (${some.join(', ')})`)] : [])];
+}
+
+function teamTable({teams = [], nodes}) {
   if (teams.length < 2) return [];
-  const figures = ['Models', 'GPUs', 'Wanted', 'Limit', 'Cost an hour'].map((name) => ({name, kind: 'number'}));
-  const rows = teams.map((team) => [team.namespace, amount(team.models), teamGpus(team), ...[team.wanted_gpus, team.gpu_limit, team.cost_per_hour].map((value) => orDash(value, amount))]);
+  const withBill = 'paid_gpus' in teams[0];
+  const figures = ['Models', 'GPUs', 'Wanted', 'Limit', ...(withBill ? ['Paid GPUs'] : []), 'Cost an hour'].map((name) => ({name, kind: 'number'}));
+  const rows = teams.map((team) => [team.namespace, amount(team.models), teamGpus(team), orDash(team.wanted_gpus, amount), orDash(team.gpu_limit, amount),
+                                    ...(withBill ? [teamPaidGpus(team.paid_gpus)] : []), orDash(team.cost_per_hour, amount)]);
+  if (withBill) rows.push(['(idle)', '–', '–', '–', '–', orDash(nodes?.gpus?.idle, amount), orDash(nodes?.cost_per_hour?.idle, amount)]);
   return [element('h2', 'Namespaces'), labelledTable('Namespaces', ['Namespace', ...figures], rows)];
 }
 
@@ -168,7 +176,7 @@ class Overview {
     fill('alerts', status.conditions.map((condition) => conditionNote(condition, status.now)));
     fill('figures', overviewTiles(models, status));
     fill('models', [element('h2', 'Models'), element('p', 'Problems come first. The load is in replicas. A ~ marks an estimated attainment.'),
-                    modelTable(models, status.now), ...teamTable(status.teams)]);
+                    modelTable(models, status.now), ...teamTable(status)]);
     fill('nodes', nodePicture(status));
     // The chart takes longer than the rest, which is shown first.
     requestAnimationFrame(() => setTimeout(() => drawSharedGpus(this.status)));

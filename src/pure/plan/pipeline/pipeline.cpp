@@ -26,6 +26,12 @@ constexpr std::array claim_rules{
     ClaimRule{trial_claim},     ClaimRule{wake_claim},
 };
 
+// A standby holds every replica. Those that it would remove are the ones that the leader keeps as spare.
+Replicas leaders_spare(const Stabilized& stabilized, const RoleTick& tick, const PlannerConfig& config) {
+    const Replicas needed = stabilized.unpaced.value_or(stabilized.result.replicas);
+    return std::max(Replicas{0}, tick.counted_replicas - std::max(needed, config.minimum(tick.role)));
+}
+
 }  // namespace
 
 // Each result is a constant, so no stage can change what an earlier one has found.
@@ -90,6 +96,8 @@ void Pipeline::explain(const TickStages& stages, const ScheduledTick& scheduled,
         if (own.limited.result.reason == Reason::awaiting_gpus) plans[role].wish = plans[role].target;
         if (const auto& ask = result.node_asks[role] = stages.decided[role].ask)
             result.why.role[role]->stages->spare = ask->spare;
+        if (own.facts.tick.restraint.closed == Reason::standby && in.nodes[role].kept > Replicas{0})
+            result.why.role[role]->stages->spare = leaders_spare(own.stabilized, own.facts.tick, config_);
     }
     write_decision(stages, scheduled, config_, result);
     if (!config_.pools.empty()) explain_pools(stages, in, result);

@@ -27,20 +27,21 @@ inline std::string begin_ring_record(std::string_view magic, std::uint16_t versi
     return out;
 }
 
-inline std::string seal_ring_record(std::string out) {
-    DYNAPLAN_ASSERT(out.size() <= ring_checked_bytes);
-    out.resize(ring_checked_bytes);
+inline std::string seal_ring_record(std::string out, std::size_t size = ring_record_bytes) {
+    DYNAPLAN_ASSERT(out.size() <= size - sizeof(std::uint32_t));
+    out.resize(size - sizeof(std::uint32_t));
     put_fixed(out, crc32_of(out));
     return out;
 }
 
 // The cursor stands after the version.
 inline tl::expected<ByteCursor, NoRecord> open_ring_record(std::string_view bytes, std::string_view magic,
-                                                           std::uint16_t version) {
+                                                           std::uint16_t version,
+                                                           std::size_t size = ring_record_bytes) {
+    const std::size_t checked = size - sizeof(std::uint32_t);
     if (std::ranges::all_of(bytes, [](char c) { return c == 0; })) return tl::unexpected{NoRecord::empty};
-    if (bytes.size() != ring_record_bytes || !bytes.starts_with(magic) ||
-        ByteCursor{bytes.substr(ring_checked_bytes)}.fixed<std::uint32_t>() !=
-            crc32_of(bytes.substr(0, ring_checked_bytes)))
+    if (bytes.size() != size || !bytes.starts_with(magic) ||
+        ByteCursor{bytes.substr(checked)}.fixed<std::uint32_t>() != crc32_of(bytes.substr(0, checked)))
         return tl::unexpected{NoRecord::damaged};
     ByteCursor in{bytes.substr(magic.size())};
     if (in.fixed<std::uint16_t>() != version) return tl::unexpected{NoRecord::newer_version};
