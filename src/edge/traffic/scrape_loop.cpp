@@ -78,7 +78,8 @@ Result<std::unique_ptr<ScrapeLoop>> ScrapeLoop::open(boost::asio::io_context& io
 
 ScrapeLoop::ScrapeLoop(boost::asio::io_context& io, net::Url url, net::HttpClient client,
                        const ScrapeLoopOptions& options, OnPage on_page)
-    : url_{std::move(url)},
+    : io_{io},
+      url_{std::move(url)},
       path_{url_.path},
       client_{std::move(client)},
       options_{options},
@@ -127,9 +128,11 @@ void ScrapeLoop::take(const Result<net::HttpResponse>& answer, Clock::time_point
     if (!answer) {
         const std::string cause = net::failure_cause(answer.error());
         const std::string host = url_.at.authority() + ": ";
-        return finish(classify_failure(cause), cause.substr(cause.starts_with(host) ? host.size() : 0));
+        return fail(classify_failure(cause), cause.substr(cause.starts_with(host) ? host.size() : 0));
     }
     const unsigned status = answer->status;
+    if (status == 400) return fail(ScrapeResult::failed, describe_status(status));
+    needs_tls_ = false;
     if (status == 200) return finish(ScrapeResult::ok, answer->body);
     constexpr int max_redirects = 3;
     const std::string* location = net::find_header(answer->headers, "Location");
@@ -137,6 +140,33 @@ void ScrapeLoop::take(const Result<net::HttpResponse>& answer, Clock::time_point
         return fetch(redirects + 1);
     finish(status == 502 || status == 503 ? ScrapeResult::unavailable : ScrapeResult::failed,
            describe_status(status));
+}
+
+// A server that expects TLS closes the connection or answers 400. One request, without the token, tells
+// whether that is the cause.
+void ScrapeLoop::fail(ScrapeResult result, const std::string& cause) {
+    if (result != ScrapeResult::failed || url_.tls) return finish(result, cause);
+    if (needs_tls_)
+        return finish(
+            result, *needs_tls_ ? "the port serves only HTTPS, so list an https:// URL, or serve the metrics "
+                                  "over HTTP on another port"
+                                : cause);
+    constexpr std::chrono::milliseconds longest_check{2000};
+    net::HttpClientOptions http{net::Url{true, url_.at, ""}.text()};
+    http.tls.insecure = true;                                     // nothing of the answer is used
+    static const auto context = net::make_tls_context(http.tls);  // making one reads the system's authorities
+    http.tls_context = context.value_or(nullptr);
+    http.proxy = "";
+    http.connect_timeout = http.request_timeout = longest_check;
+    auto client = net::HttpClient::create(io_, std::move(http));
+    if (!client) return finish(result, cause);
+    wait_.reset();
+    tls_check_ = std::move(*client);
+    tls_check_->request({.method = "HEAD", .target = path_},
+                        [this, cause](const Result<net::HttpResponse>& answer) {
+                            needs_tls_ = answer.has_value();
+                            fail(ScrapeResult::failed, cause);
+                        });
 }
 
 // Only within the server, so that the token goes nowhere else. A query usually means a login page.

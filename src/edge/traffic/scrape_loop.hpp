@@ -74,8 +74,10 @@ private:
     void time_out();
     void take(const Result<net::HttpResponse>&, Clock::time_point sent_at, int redirects);
     [[nodiscard]] bool follow(std::string_view location);
+    void fail(ScrapeResult, const std::string& cause);
     void finish(ScrapeResult, const std::string& text);
 
+    boost::asio::io_context& io_;
     net::Url url_;
     std::string path_;  // after redirects
     net::HttpClient client_;
@@ -84,7 +86,9 @@ private:
     Clock::time_point due_;
     Clock::duration patience_;  // the timeout, or more while the pages are slow
     std::optional<Request> current_;
-    std::optional<Request> late_;  // the oldest request that has timed out
+    std::optional<Request> late_;    // the oldest request that has timed out
+    std::optional<bool> needs_tls_;  // empty until a page or a check has shown it
+    std::optional<net::HttpClient> tls_check_;
     boost::asio::steady_timer timer_;
     std::shared_ptr<int> wait_;  // of the timer's present wait
 };
