@@ -197,6 +197,7 @@ private:
     void leave_out_departed(std::span<const EngineObservation>, TimePoint newest);
     void find_hot_engines(std::span<const EngineObservation>, std::int64_t breaching, TimePoint now,
                           FleetSummary&);
+    [[nodiscard]] std::optional<std::size_t> newly_slow(std::span<const EngineObservation>) const;
     void note_departure(EngineIndex);
     void drop_samples_of_other_speed();
     void copy_slowdown(EngineIndex);

@@ -206,12 +206,47 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
     if (newest > TimePoint::min()) s.heard_at = newest;
     if (s.silent > 0 && s.heard_at) leave_out_departed(reports, *s.heard_at);
     s.backlogged = severe;
+    if (!s.slow && s.pass.most > slow_engine_factor * s.pass.least) s.slow = newly_slow(reports);
     if (s.engines <= 1 || !cost_.known) s.slow.reset();
     if (breaching < s.engines) s.cause.reset();
     s.breach = s.engines > 0 && breaching == s.engines;
     s.severe = s.breach && severe == s.engines;
     if (any_alone) find_hot_engines(reports, breaching, now, s);
     return s;
+}
+
+// An engine that slows down gets larger batches, and the role's model soon takes those for the cause of its
+// long passes. They are not, if another engine decodes as much and would run the same pass much faster. The
+// oldest is asked, because a new engine has no model of its own.
+std::optional<std::size_t> Meter::newly_slow(std::span<const EngineObservation> reports) const {
+    constexpr double same_traffic_factor = 1.25;
+    const auto engine_of = [this](const EngineObservation& report) -> const Engine* {
+        const std::size_t i = number_of(report.engine);
+        return i < engines_.size() && engines_[i].working && engines_[i].decodes > 0.0 ? &engines_[i]
+                                                                                       : nullptr;
+    };
+    const auto itl_of = [&](const EngineObservation& report) {
+        const Engine* e = engine_of(report);
+        return e != nullptr ? e->decode_time / e->decodes : 0.0;
+    };
+    const auto slowest = std::ranges::max_element(reports, {}, itl_of);
+    const Engine* own = slowest != reports.end() ? engine_of(*slowest) : nullptr;
+    const Dialect::Engine* facts = own != nullptr ? dialect_.find(slowest->engine) : nullptr;
+    if (facts == nullptr || facts->last.empty()) return std::nullopt;
+    const auto passes_of = [&](const EngineObservation& report) {
+        const Engine* e = engine_of(report);
+        const auto* modelled = model_.find(report.engine);
+        return e != nullptr && e != own && e->pool == own->pool && modelled != nullptr
+                   ? modelled->model.passes()
+                   : 0;
+    };
+    const EngineObservation& oldest = *std::ranges::max_element(reports, {}, passes_of);
+    if (passes_of(oldest) == 0) return std::nullopt;
+    const double elsewhere = pools_.slowdown(own->pool) * model_.predict(oldest.engine, facts->last);
+    const bool is_slow = itl_of(*slowest) > slow_engine_factor * itl_of(oldest) &&
+                         own->decodes < same_traffic_factor * engine_of(oldest)->decodes && elsewhere > 0.0 &&
+                         std::min(own->before[0], own->pass_recent) > slow_engine_factor * elsewhere;
+    return is_slow ? std::optional{static_cast<std::size_t>(slowest - reports.begin())} : std::nullopt;
 }
 
 // Without discovery, only its silence shows that an engine has left. It counts again with its next pass.
