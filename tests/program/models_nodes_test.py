@@ -326,6 +326,7 @@ class Spare(NodesCase):
         self.wait_equal(lambda: chat.replicas, 2)
         self.wait_ticks()
         self.assertIn("awaiting_gpus", json.dumps(self.role(code)["reasons"]))
+        self.assertRegex(self.printed("status"), "b_code .* Waiting for other pods to free their GPUs")
         self.assertEqual((self.counts(chat), self.counts(code)), ([2], []))
         next(pod for pod in pods if "deletionTimestamp" in pod.get()["metadata"]).delete()
         self.wait_nodes(code, "n1 n1")

@@ -219,7 +219,9 @@ class FakeCluster(contextlib.ExitStack):
         with self.store.lock:
             FakeObject(self, "Node", "", node).patch({"spec": {"taints": taints}, "status": {"conditions": [condition]}})
             for pod in self.pods_on(node):
-                pod.patch({"status": pod_status(pod.get()["status"]["podIP"], False)})
+                status = pod_status(pod.get()["status"]["podIP"], False)
+                status["conditions"].append({"type": "ContainersReady", "status": "True"})  # the kubelet's last word
+                pod.patch({"status": status})
 
     def dead_nodes(self) -> set[str]:
         return {node["metadata"]["name"] for node in self.objects("Node") if is_dead(node)}

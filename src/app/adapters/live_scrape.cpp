@@ -107,6 +107,8 @@ public:
         view.backend = "scrape";
         view.workers = fleet_.workers();
         view.model = fleet_.model();
+        for (const auto& engine : fleet_.stuck())
+            view.stuck.push_back({engine.role, engine.worker_id, engine.still_for});
         for (const List& list : lists_) {
             if (!list.warning.empty()) view.remarks.push_back(list.warning);
         }

@@ -38,7 +38,10 @@ void ServedDeployment::announce_conditions() {
     if (!service_->leading() || (kubernetes_ && !kubernetes_->fleet().trouble().empty())) return;
     for (const explain::Condition& one : told_conditions_.update(conditions_, service_->now())) {
         // The parts that find the others log them.
-        if (explain::kind_of(one.type).event == "GpuBudget") say(spdlog::level::warn, one.text());
+        if (explain::kind_of(one.type).event == "GpuBudget" ||
+            one.type == explain::ConditionType::engines_stuck ||
+            one.type == explain::ConditionType::slow_engine)
+            say(spdlog::level::warn, one.text());
         if (kubernetes_) kubernetes_->announce(one);
     }
 }

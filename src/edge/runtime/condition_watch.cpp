@@ -1,13 +1,33 @@
 #include "runtime/condition_watch.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "explain/batch_text.hpp"
+#include "runtime/engine_findings.hpp"
 
 namespace dynaplan::runtime {
 
 using explain::ConditionType;
+
+namespace {
+
+// Whether the fleet has the counts of a decision, whoever has set them.
+bool is_reached(const decision::DecisionRecord& record, const Service& service) {
+    const plan::Planner& planner = service.planner();
+    const PoolCounts ready = planner.ready_pools();
+    return std::ranges::all_of(
+               record.pools,
+               [&ready](const PoolCount& pool) { return count_of(ready, pool.name) == pool.replicas; }) &&
+           std::ranges::all_of(roles_in(planner.config().mode), [&](Role role) {
+               const std::optional<Replicas>& count = role == Role::prefill ? record.prefill : record.decode;
+               return !count || count == planner.inventory(role).expected.value_or(
+                                             planner.ready_at(role, service.now()));
+           });
+}
+
+}  // namespace
 
 Seconds ConditionWatch::unix_offset() const {
     return Millis{static_cast<double>(service_.wall_ms())} - (service_.now() - TimePoint{});
@@ -40,13 +60,31 @@ std::optional<TimePoint> ConditionWatch::silent_since(Role role, const std::vect
     return is_missed ? hearing.until : std::nullopt;
 }
 
-std::optional<TimePoint> ConditionWatch::short_since(Role role) {
+std::optional<explain::Shortfall> ConditionWatch::shortfall(Role role) {
     const Replicas ready = service_.planner().ready_at(role, service_.now());
     Shortage& shortage = shortages_[role];
     if (ready > std::exchange(shortage.ready, ready)) shortage.since.reset();
-    const bool is_short = service_.planner().expected(role) > ready;
-    shortage.since = is_short ? std::optional{shortage.since.value_or(service_.now())} : std::nullopt;
-    return shortage.since;
+    const Replicas desired = service_.planner().expected(role).value_or(ready);
+    shortage.since = desired > ready ? std::optional{shortage.since.value_or(service_.now())} : std::nullopt;
+    if (!shortage.since) return std::nullopt;
+    return explain::Shortfall{ready, desired, *shortage.since};
+}
+
+std::string ConditionWatch::refused_messages() {
+    const plan::Planner& planner = service_.planner();
+    const TimePoint now = service_.now();
+    for (const auto& [cause, count] : service_.bus().refused) {
+        // Those two are no reports, or are copies.
+        if (std::exchange(refusals_.counts[cause], count) == count || cause == "other_topic" ||
+            cause == "repeated")
+            continue;
+        refusals_.cause = cause;
+        refusals_.at = now;
+    }
+    const Seconds recent = planner.config().policy.engine_silent;
+    const bool is_heard = std::ranges::any_of(
+        all_roles, [&](Role role) { return planner.engines().workers_heard(role, now, recent) > 0; });
+    return !is_heard && refusals_.at > now - recent ? refusals_.cause : "";
 }
 
 std::optional<explain::UnappliedOrders> ConditionWatch::unapplied() const {
@@ -63,7 +101,8 @@ std::optional<explain::UnappliedOrders> ConditionWatch::unapplied() const {
     orders.is_open = service_.coordinator().open() != nullptr;
     orders.refusal = service_.failures.reason();
     const std::vector<decision::DecisionRecord>& records = service_.coordinator().records();
-    for (auto record = records.rbegin(); record != records.rend(); ++record) {
+    const bool has_ended = is_reached(*newest, service_);
+    for (auto record = records.rbegin(); !has_ended && record != records.rend(); ++record) {
         if (&*record > newest) continue;
         if (record->state == DecisionState::acknowledged) break;
         if (record->state != DecisionState::failed && record->state != DecisionState::timed_out) continue;
@@ -88,8 +127,12 @@ void ConditionWatch::add_sources(explain::ModelFacts& facts) const {
     if (around_.discovery) {
         constexpr std::size_t max_remarks = 5;
         constexpr std::string_view log_prefix = "discovery: ";
-        const DiscoveryView view = around_.discovery();
+        DiscoveryView view = around_.discovery();
         const std::string subject = view.backend == "scrape" ? "Scrape: " : "Discovery: ";
+        facts.stuck.insert(facts.stuck.end(), view.stuck.begin(), view.stuck.end());
+        for (const explain::StuckEngine& engine : view.stuck)
+            std::erase_if(view.remarks,
+                          [&](const std::string& text) { return text.starts_with(engine.worker_id + ' '); });
         if (!view.reason.empty()) facts.scrape_error = subject + view.reason;
         for (std::size_t i = 0; i < std::min(view.remarks.size(), max_remarks); ++i) {
             const std::string& text = view.remarks[i];
@@ -134,6 +177,7 @@ explain::Conditions ConditionWatch::look(explain::Conditions found, bool shares_
                               .now = service_.now(),
                               .report = service_.diagnostics() ? &*service_.diagnostics() : nullptr,
                               .holds = service_.holds(),
+                              .refused_messages = refused_messages(),
                               .unapplied = unapplied(),
                               .startup = planner.planned_startup().value_or(planner.config().startup_time),
                               .is_pinned = service_.pinned.prefill || service_.pinned.decode,
@@ -142,7 +186,8 @@ explain::Conditions ConditionWatch::look(explain::Conditions found, bool shares_
                               .found = std::move(found)};
     for (const Role role : roles_in(planner.config().mode)) {
         facts.silent_since[role] = silent_since(role, facts.holds);
-        facts.short_since[role] = short_since(role);
+        facts.shortfall[role] = shortfall(role);
+        std::ranges::move(stuck_engines(planner, role, facts.now), std::back_inserter(facts.stuck));
     }
     add_sources(facts);
     if (!fleet.refusal.empty() && fleet.refusal != fleet.failure) {

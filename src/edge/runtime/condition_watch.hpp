@@ -26,7 +26,8 @@ private:
     };
     [[nodiscard]] std::optional<TimePoint> silent_since(Role, const std::vector<Hold>&);
     [[nodiscard]] std::optional<explain::UnappliedOrders> unapplied() const;
-    [[nodiscard]] std::optional<TimePoint> short_since(Role);
+    [[nodiscard]] std::optional<explain::Shortfall> shortfall(Role);
+    [[nodiscard]] std::string refused_messages();
     void add_sources(explain::ModelFacts&) const;
     [[nodiscard]] Seconds unix_offset() const;
 
@@ -38,6 +39,12 @@ private:
         std::optional<TimePoint> since;  // when a replica last came
     };
     PerRole<Shortage> shortages_;
+    struct Refusals {
+        port::BusCounts::ByCause counts;
+        std::string cause;  // the last whose count grew
+        std::optional<TimePoint> at;
+    };
+    Refusals refusals_;
     std::map<std::string, TimePoint> since_;  // by key
 };
 

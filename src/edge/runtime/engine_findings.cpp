@@ -1,7 +1,10 @@
 #include "runtime/engine_findings.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
+
+#include "plan/fleet/roster.hpp"
 
 namespace dynaplan::runtime {
 
@@ -15,6 +18,29 @@ EngineLengths engine_lengths(const std::optional<DiagnosticsReport>& report) {
         if (role == Role::decode) lengths.osl = why->stages->demand.osl;
     }
     return lengths;
+}
+
+std::vector<explain::StuckEngine> stuck_engines(const plan::Planner& planner, Role role, TimePoint now) {
+    const Policy& policy = planner.config().policy;
+    const auto reports = planner.engines().reported(role);
+    // A heartbeat does not show a queue, so the requests may have been cancelled. But an engine that is well
+    // gets new ones while the others do.
+    const bool has_requests =
+        std::ranges::any_of(reports,
+                            [&](const auto& one) { return now - one.advanced_at < policy.engine_stuck; }) ||
+        std::ranges::any_of(planner.holds(now), [role](const Hold& hold) {
+            return hold.role == role && hold.reason == Reason::engines_stuck;
+        });
+    std::vector<explain::StuckEngine> stuck;
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+        const EngineObservation& report = reports[i];
+        const std::optional<TimePoint> since = planner.engines().stalled_since(role, report.engine);
+        if (since && report.heard_at - *since >= policy.engine_silent &&
+            now - report.heard_at < policy.engine_silent &&
+            (has_requests || plan::has_queued_work(report.pass)))
+            stuck.push_back({role, planner.engines().key_of(role, i).worker_id, now - *since});
+    }
+    return stuck;
 }
 
 void WrongLimitLog::update(RoleName role, const CapacityResult& capacity, std::vector<NewsLine>& lines) {

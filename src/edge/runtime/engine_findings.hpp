@@ -8,6 +8,8 @@
 
 #include "core/effect.hpp"
 #include "core/role_name.hpp"
+#include "explain/model_conditions.hpp"
+#include "plan/planner.hpp"
 #include "runtime/news_line.hpp"
 
 namespace dynaplan::runtime {
@@ -18,6 +20,9 @@ struct EngineLengths {
     std::optional<double> osl;
 };
 [[nodiscard]] EngineLengths engine_lengths(const std::optional<DiagnosticsReport>&);
+
+// The engines of a role that still report, but run no pass for their waiting requests.
+[[nodiscard]] std::vector<explain::StuckEngine> stuck_engines(const plan::Planner&, Role, TimePoint now);
 
 // Warns once of each batch limit that the engines contradict.
 class WrongLimitLog {

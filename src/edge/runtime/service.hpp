@@ -126,6 +126,7 @@ public:
     [[nodiscard]] const port::TrafficSource* traffic_source() const { return traffic_source_; }
     [[nodiscard]] bool leading() const { return leading_; }
     [[nodiscard]] bool bus_connected() const { return bus_.connected; }
+    [[nodiscard]] const port::BusCounts& bus() const { return bus_; }
     [[nodiscard]] std::vector<Missing> missing() const;
     [[nodiscard]] TimePoint now() const { return std::max(now_, clock_.now()); }
     [[nodiscard]] std::int64_t wall_ms() const { return clock_.wall_ms(); }
@@ -164,6 +165,7 @@ public:
     std::function<Result<void>(std::vector<std::pair<std::string, FieldValue>>&)> rewrite_change;
     // The counts that a pause has pinned. The configuration has each as the minimum and the maximum.
     PerRole<std::optional<Replicas>> pinned{};
+    std::optional<TimePoint> pause_end{};  // Unix time
     // Whoever fails a decision says so here first. While it holds, proposals are refused as not_ready.
     FailureBackoff failures{};
     // Called at the end of each call above that fed the core. FPMs that cause no effect and do not move

@@ -118,6 +118,7 @@ private:
         bool may_be_renamed = false;  // until `learns_until`
         Gpus earlier_limit{};         // before the last regroup
         bool deferred = false;        // its last proposal, for a higher limit
+        bool is_settling = false;     // its last proposal had to wait for the counts
         double rps_per_gpu = 1.0;
         Leader leader = Leader::unknown;
         std::set<std::string> takers;  // who got its GPUs, while it has less than it wants
@@ -138,7 +139,11 @@ private:
     void add_types(const Member&, const budget::Scope&, budget::Ask&) const;
     void note_takers(const budget::Grants&);
     [[nodiscard]] std::set<std::string> takers_in(const budget::Grants&, std::int64_t giver) const;
-    [[nodiscard]] std::string binding_text(std::size_t member, const budget::Ask&) const;
+    struct Binding {
+        std::string text;
+        bool is_contested = false;  // another model has more than its minimum
+    };
+    [[nodiscard]] Binding binding_of(std::size_t member, const budget::Ask&) const;
     void add_shortages(std::size_t member, explain::Conditions&) const;
     [[nodiscard]] ReplicaLimits replica_limits(std::size_t member, Gpus limit, Gpus minimum) const;
     [[nodiscard]] Leader leader_of(std::size_t member) const;

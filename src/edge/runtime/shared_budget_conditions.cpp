@@ -29,13 +29,30 @@ bool gains(const budget::Grant& grant) {
            std::min(grant.limit, std::max(grant.wanted, grant.held)) > grant.before;
 }
 
+// The GPUs that one role, pool or model has of a budget.
+struct BudgetHolder {
+    std::size_t member = 0;
+    Gpus taken{};
+    Gpus awaited{};  // of those, the ones that are granted or ordered, and do not serve yet
+    Gpus minimum{};
+};
+
+BudgetHolder holder_of(std::size_t member, const budget::Ask& ask, Gpus granted) {
+    Gpus running = ask.terminating;
+    for (const Role role : all_roles) {
+        if (const auto& own = ask.role[role]) running = running + own->running * own->each;
+    }
+    const Gpus taken = std::max(budget::held_by(ask), granted);
+    return {member, taken, std::max(Gpus{0}, taken - running), budget::minimum_of(ask)};
+}
+
 // A budget that applies to a model, with the GPUs of all others that it covers.
 struct BindingBudget {
     std::string setting;
     Gpus most{};
     std::function<bool(const budget::Ask&)> covers;
     Gpus taken{};
-    std::vector<std::pair<Gpus, std::size_t>> holders{};
+    std::vector<BudgetHolder> holders{};
 };
 
 // The narrowest first.
@@ -84,18 +101,22 @@ void SharedBudget::note_takers(const budget::Grants& grants) {
     }
 }
 
-// As in "max_gpu_budget, which is 16 (chat has 9, and is pinned; code has 4)".
-std::string SharedBudget::binding_text(std::size_t member, const budget::Ask& own) const {
+// As in "max_gpu_budget, which is 16 (chat has 9 and is pinned, code has 1 and awaits 3 more)".
+SharedBudget::Binding SharedBudget::binding_of(std::size_t member, const budget::Ask& own) const {
     std::vector<BindingBudget> all = budgets_over(arbiter_.config(), own);
     for (std::size_t other = 0; other < seats_.size(); ++other) {
-        for (const Part& part : seats_[other].parts) {
+        const auto number = static_cast<std::int64_t>(other);
+        const budget::Grants grants = arbiter_.parts(number);
+        for (std::size_t k = 0; k < seats_[other].parts.size(); ++k) {
+            const Part& part = seats_[other].parts[k];
             if (&part.real_ask == &own) continue;
-            const Gpus held =
-                part.ask ? budget::held_by(part.real_ask) : arbiter_.held(static_cast<std::int64_t>(other));
+            const Gpus granted = k < grants.size() ? std::min(grants[k].limit, grants[k].wanted) : Gpus{0};
+            const BudgetHolder holder = part.ask ? holder_of(other, part.real_ask, granted)
+                                                 : BudgetHolder{other, arbiter_.held(number)};
             for (BindingBudget& one : all) {
-                if (held == Gpus{0} || !one.covers(part.real_ask)) continue;
-                one.taken = one.taken + held;
-                if (other != member) one.holders.emplace_back(held, other);
+                if (holder.taken == Gpus{0} || !one.covers(part.real_ask)) continue;
+                one.taken = one.taken + holder.taken;
+                if (other != member) one.holders.push_back(holder);
             }
         }
     }
@@ -104,19 +125,25 @@ std::string SharedBudget::binding_text(std::size_t member, const budget::Ask& ow
     constexpr std::size_t most_named = 3;
     const std::size_t named = std::min(most_named, binding.holders.size());
     std::ranges::partial_sort(binding.holders, binding.holders.begin() + static_cast<std::ptrdiff_t>(named),
-                              std::greater{});
+                              std::greater{}, [](const BudgetHolder& one) {
+                                  return std::pair{one.taken, one.member};
+                              });
     std::vector<std::string> holders;
-    for (const auto& [held, other] : std::span{binding.holders}.first(named)) {
-        const Service* service = seats_[other].member.service;
+    for (const BudgetHolder& holder : std::span{binding.holders}.first(named)) {
+        const Service* service = seats_[holder.member].member.service;
         const bool is_pinned = service != nullptr && (service->pinned.prefill || service->pinned.decode);
-        holders.push_back(fmt::format("{} has {}{}", arbiter_.config().names[other], held.count(),
-                                      is_pinned ? " and is pinned" : ""));
+        holders.push_back(fmt::format(
+            "{} has {}{}{}", arbiter_.config().names[holder.member], (holder.taken - holder.awaited).count(),
+            holder.awaited > Gpus{0} ? fmt::format(" and awaits {} more", holder.awaited.count()) : "",
+            is_pinned ? " and is pinned" : ""));
     }
     if (binding.holders.size() > named)
         holders.push_back(pluralized(std::ssize(binding.holders) - std::ssize(holders), "other model") +
                           " the rest");
-    return fmt::format("{}, which is {}{}", binding.setting, binding.most.count(),
-                       holders.empty() ? "" : fmt::format(" ({})", fmt::join(holders, ", ")));
+    return {fmt::format("{}, which is {}{}", binding.setting, binding.most.count(),
+                        holders.empty() ? "" : fmt::format(" ({})", fmt::join(holders, ", "))),
+            std::ranges::any_of(binding.holders,
+                                [](const BudgetHolder& one) { return one.taken > one.minimum; })};
 }
 
 void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) const {
@@ -125,7 +152,8 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
     const budget::Grants grants = arbiter_.parts(static_cast<std::int64_t>(member));
     for (std::size_t k = 0; k < std::min(grants.size(), seat.parts.size()); ++k) {
         const budget::Ask& own = seat.parts[k].real_ask;
-        const Gpus limit = grants[k].limit;
+        // A grant also has a share of the GPUs that nobody asks for.
+        const Gpus limit = std::min(grants[k].limit, own.most.value_or(grants[k].limit));
         const std::string who = own.part.empty() ? "" : printable(own.part) + ": ";
         budget::Ask unbounded = own;
         unbounded.most.reset();
@@ -135,8 +163,15 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
         found.subject = own.part;
         const std::string start = fmt::format("{}Limited to {} of the {} that it wants by ", who,
                                               limit.count(), pluralized(wanted.count(), "GPU"));
-        if (grants[k].standing != budget::Standing::outranked) {
-            if (!own.most || wanted <= *own.most || grants[k].standing == budget::Standing::waiting) continue;
+        if (grants[k].standing == budget::Standing::waiting) {
+            std::set<std::string> givers;
+            for (const std::int64_t giver : grants[k].givers)
+                givers.insert(arbiter_.config().names.at(static_cast<std::size_t>(giver)));
+            found.type = ConditionType::awaiting_gpus;
+            found.message = who + "Waiting for " + (givers.empty() ? "other pods" : names_text(givers)) +
+                            " to give back GPUs of the budget.";
+        } else if (grants[k].standing != budget::Standing::outranked) {
+            if (!own.most || wanted <= *own.most) continue;
             found.message = start + "its own max_gpu_budget.";
             found.remedy = "Raise that.";
         } else if (const Gpus minimum = budget::minimum_of(own); limit < minimum) {
@@ -146,16 +181,19 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
                                    ? "pinned count"
                                    : "minimum";
             found.message = fmt::format("{}The {} needs {}, which is more than its share of {}.", who, what,
-                                        pluralized(minimum.count(), "GPU"), binding_text(member, own));
+                                        pluralized(minimum.count(), "GPU"), binding_of(member, own).text);
             found.remedy = fmt::format("Lower the {}, or raise that budget.", what);
         } else {
-            found.message = start + binding_text(member, own) + '.';
+            const Binding binding = binding_of(member, own);
+            found.message = start + binding.text + '.';
             if (!seat.takers.empty())
                 found.message +=
                     fmt::format(" GPUs that the model {} went to {}.",
                                 found.type == ConditionType::gpu_budget ? "needs" : "kept in reserve",
                                 names_text(seat.takers));
-            found.remedy = "Raise that budget, or the weight of the model or its namespace.";
+            found.remedy = binding.is_contested
+                               ? "Raise that budget, or the weight of the model or its namespace."
+                               : "Raise that budget.";
         }
         found.severity = explain::kind_of(found.type).severity;
         out.push_back(std::move(found));
@@ -165,9 +203,14 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
 explain::Conditions SharedBudget::conditions(std::size_t member) const {
     constexpr std::size_t longest_type = 100;
     explain::Conditions out;
+    const Member& own = seats_[member].member;
+    if (seats_[member].is_settling && own.service != nullptr &&
+        std::ranges::count(own.service->holds(), Reason::fleet_not_ready, &Hold::reason) > 0)
+        out.push_back({explain::ConditionType::awaiting_gpus,
+                       "Waiting until Dynaplan has counted the GPUs of all models, as it does after a start.",
+                       "", "counts"});
     if (ask(member) == nullptr || !arbiter_.settled()) return out;
     add_shortages(member, out);
-    const Member& own = seats_[member].member;
     const budget::Quotas& quotas = arbiter_.config().quotas;
     if (quotas.types.empty() || own.service == nullptr) return out;
     const plan::Planner& planner = own.service->planner();

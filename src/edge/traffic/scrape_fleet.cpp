@@ -116,6 +116,7 @@ bool ScrapeFleet::settle(Engine& engine, ScrapeResult result, const std::string&
                          std::span<const TimedPage> pages, Seconds now) {
     const std::string& worker_id = engine.target.worker_id;
     engine.idle = false;
+    engine.stuck.reset();
     const std::tuple before{engine.health, engine.holds, std::exchange(engine.starting, false),
                             serves_by_conduct(engine)};
     // A hold restarts the scale-down window, so in a large fleet single failures would keep it from elapsing.
@@ -212,13 +213,18 @@ void ScrapeFleet::read(Engine& engine, std::span<const TimedPage> pages, Seconds
         emit(std::move(report));
     }
     add_outcomes(engine, *scrapes, scrape->role, now);
-    if (scrape->reset)
+    if (scrape->reset) {
+        engine.reset_at = now;
         return fail(engine, ScrapeResult::reset,
                     "counters decreased: the engine restarted, or the URL leads to more than one engine",
                     now);
-    if (now - oldest_report > options_.engine_silent)
-        return fail(engine, ScrapeResult::stalled,
-                    "its counters do not advance while requests run, or keep resetting", now);
+    }
+    if (now - oldest_report > options_.engine_silent) {
+        if (engine.reset_at >= oldest_report)
+            return fail(engine, ScrapeResult::stalled, "its counters keep resetting", now);
+        engine.stuck = {scrape->role, engine.target.worker_id, now - oldest_report};
+        return fail(engine, ScrapeResult::stalled, "its counters do not advance while requests run", now);
+    }
     ++counts_.scrapes["ok"];
     engine.up_at = now;
     engine.health = Health::up;
@@ -378,6 +384,14 @@ PerRole<std::int64_t> ScrapeFleet::workers() const {
         if (engine.member) ++count[engine.member->role];
     }
     return count;
+}
+
+std::vector<ScrapeFleet::Stuck> ScrapeFleet::stuck() const {
+    std::vector<Stuck> all;
+    for (const auto& [id, engine] : engines_) {
+        if (engine.stuck && engine.target.state != PodState::terminating) all.push_back(*engine.stuck);
+    }
+    return all;
 }
 
 std::vector<std::string> ScrapeFleet::failures() const {

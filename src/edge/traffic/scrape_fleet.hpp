@@ -68,6 +68,13 @@ public:
     [[nodiscard]] const std::string& model() const { return model_; }
     // One line for each of the first targets that fail. A pod that starts does not fail.
     [[nodiscard]] std::vector<std::string> failures() const;
+    // An engine whose pages show running requests, and counters that stand still.
+    struct Stuck {
+        Role role{};
+        std::string worker_id;
+        Seconds still_for{};
+    };
+    [[nodiscard]] std::vector<Stuck> stuck() const;
 
 private:
     enum class Health : std::uint8_t { pending, up, unknown, down };
@@ -93,6 +100,8 @@ private:
         std::optional<Role> draining_role{};  // set while it reports without being a member
         Seconds read_at{};
         std::map<std::int64_t, Seconds> reported_at{};  // by rank
+        std::optional<Seconds> reset_at{};
+        std::optional<Stuck> stuck{};  // by its last scrape
         Seconds up_at{};
         Seconds known_at{};  // when it was last up or down
         Seconds reached_at{};

@@ -142,7 +142,10 @@ void write_nodes(wire::JsonWriter& w, const NodeSurvey& survey, TimePoint unix_t
     w.begin_array();
     for (const auto& [used, name, position] : order) {
         const SurveyedNode& node = survey.nodes()[position];
-        const auto [state, message] = verdict_of(survey, position, unix_time);
+        auto [state, message] = verdict_of(survey, position, unix_time);
+        if (node.entry != nullptr && node.entry->facts.is_cordoned) message.insert(0, "Cordoned. ");
+        if (node.entry != nullptr && node.entry->facts.is_down)
+            message = "Not ready. Unless it is starting, repair or delete it.";
         w.begin_object().member("name", name);
         w.member_or_null(
             "gpus", node.entry != nullptr ? std::optional{node.entry->facts.gpus.count()} : std::nullopt);

@@ -180,9 +180,10 @@ void PoolInventory::warn_of_probes(const wire::GraphPool& pool, const PodTable& 
         table.pods(), [](const wire::Pod& pod) { return pod.serves == false && !pod.probed; });
     if (loading != table.pods().end()) {
         warnings_.push_back(
-            {"NoReadinessProbe", "pod " + loading->name + " of " + pool.name +
-                                     " is Ready, but its engine does not answer, so it counts as starting; "
-                                     "add a readiness probe, or requests reach pods that still load"});
+            {"NoReadinessProbe",
+             "pod " + loading->name + " of " + pool.name +
+                 " is Ready, but its engine does not answer, so it does not count as serving; "
+                 "add a readiness probe, or requests reach pods that load or have died"});
     }
     const auto busy =
         std::ranges::find_if(table.pods(), [](const wire::Pod& pod) { return pod.serves == true; });

@@ -36,9 +36,10 @@ std::string deadline_text(const DispatcherResult& d, Seconds left) {
 
 // The warning about a late dispatcher has its end and its deadline.
 std::string backlog_text(const DispatcherResult& d) {
-    std::string text =
-        "The dispatcher '" + d.name + "' has a backlog of " + pluralized(d.backlog.value_or(0), "request");
-    if (d.late) return text + '.';
+    const bool is_gone = d.fault == DispatcherFault::expired;
+    std::string text = "The dispatcher '" + d.name + (is_gone ? "' last had" : "' has") + " a backlog of " +
+                       pluralized(d.backlog.value_or(0), "request");
+    if (d.late || is_gone) return text + '.';
     text += d.ends_in ? ", which ends in about " + wire::rounded_time(*d.ends_in) + '.'
                       : ", whose end is not known yet.";
     return d.deadline_in ? text + " Its deadline is in " + wire::rounded_time(*d.deadline_in) + '.' : text;

@@ -40,6 +40,7 @@ enum class ConditionType : std::uint8_t {
     gpu_reserve,
     power_budget,
     maximum_reached,
+    awaiting_gpus,
     hot_engine,
     long_prompts,
     scaling_does_not_help,

@@ -336,13 +336,16 @@ std::string classic_detail(Role role, const RoleWhy& y, bool grows) {
     return out.empty() ? std::string{to_string(y.load_reason.value_or(Reason::scale))} : out;
 }
 
-std::string hold_sentence(const Hold& hold, const RoleWhy& y, bool scaling, std::optional<TimePoint> now) {
+std::string hold_sentence(const Hold& hold, const RoleWhy& y, bool scaling,
+                          const ExplanationContext& context) {
     // The wait after a start or reconnect has the same reason, but always a deadline.
     const bool may_be_new = hold.reason == Reason::engines_missing && hold.deadline;
     const ReasonText text = hold_text(hold.reason, y);
     return hold_effect(hold.reason, scaling) + because(text.cause) +
            (may_be_new ? " or have only just connected" : "") + full_stop(hold.reason, y) +
-           end_of(text, hold.deadline, now);
+           (hold.reason == Reason::paused && context.pause_left
+                ? " This ends in " + wire::rounded_time(*context.pause_left) + "."
+                : end_of(text, hold.deadline, context.now));
 }
 
 std::string idle_sentence(const ExplanationContext& context) {
@@ -436,8 +439,10 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
     const Replicas count = y->expected.value_or(y->ready);
     std::string out;
     if (const auto& target = report.recommended[role]; target && *target != count) {
-        out = (context.advisory ? "Would scale from " : "Scaling from ") + replicas(count) + " to " +
-              pluralized(target->count(), "replica") + ".";
+        const std::string change = replicas(count) + " to " + pluralized(target->count(), "replica");
+        out = context.advisory       ? "Would scale from " + change + "."
+              : context.is_unapplied ? "The change from " + change + " is not applied."
+                                     : "Scaling from " + change + ".";
     }
     const bool scaling = !out.empty();
     // An obstacle tells more than that a change is in progress.
@@ -445,7 +450,7 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
     if (obstructed) out += (scaling ? " " : "") + obstacle_finding(y->stages->obstacles.front());
     for (const Hold& hold : report.holds) {
         if (blocks(hold, role, *y) && !(obstructed && hold.reason == Reason::scaling_in_progress))
-            out += (out.empty() ? "" : " ") + hold_sentence(hold, *y, scaling, context.now);
+            out += (out.empty() ? "" : " ") + hold_sentence(hold, *y, scaling, context);
     }
     out += out.empty() ? unchanged_sentence(role, *y, count, context) : end_of_wait(*y, {}, context.now);
     return y->stages ? out + baselines_conclusion(y->stages->baselines, context.now) : out;

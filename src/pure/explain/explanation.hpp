@@ -24,8 +24,10 @@ namespace dynaplan::explain {
 struct ExplanationContext {
     bool advisory = false;
     std::optional<TimePoint> now;
-    std::string wakes_on{};              // the series that would wake a fleet at zero; empty if none would
-    std::optional<Seconds> quiet_for{};  // since they last showed a request
+    std::string wakes_on{};               // the series that would wake a fleet at zero; empty if none would
+    std::optional<Seconds> quiet_for{};   // since they last showed a request
+    std::optional<Seconds> pause_left{};  // of a pause that has an end
+    bool is_unapplied = false;            // the last proposal was refused, or its decision has failed
 };
 
 // The result of the tick or the holds that prevent one: "Keeping 3 replicas, because ... (reason)."

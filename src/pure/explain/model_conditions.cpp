@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "core/algorithm_choice.hpp"
@@ -38,8 +39,8 @@ void add_orders(const ModelFacts& facts, Conditions& out) {
         found.remedy = check;
     } else if (orders.is_open && age > answer_time / 2.0) {
         found = {Type::decision_pending,
-                 "The decision for " + orders.counts + " replicas has not been acknowledged for " +
-                     wire::rounded_time(age) + ".",
+                 "The decision for " + orders.counts + (orders.counts == "1" ? " replica" : " replicas") +
+                     " has not been acknowledged for " + wire::rounded_time(age) + ".",
                  check};
         if (age < 2.0 * facts.startup + answer_time)
             found = {found.type, found.message, "", "", Severity::notice};
@@ -50,11 +51,45 @@ void add_orders(const ModelFacts& facts, Conditions& out) {
     out.push_back(std::move(found));
 }
 
+bool has(const Conditions& conditions, Type type) {
+    return std::ranges::count(conditions, type, &Condition::type) > 0;
+}
+
+bool has_stuck(const ModelFacts& facts, Role role) {
+    return std::ranges::count(facts.stuck, role, &StuckEngine::role) > 0;
+}
+
+Condition stuck_condition(const ModelFacts& facts, Role role) {
+    constexpr std::ptrdiff_t most_named = 5;
+    std::set<std::string_view> workers;
+    Seconds longest{0.0};
+    for (const StuckEngine& engine : facts.stuck) {
+        if (engine.role != role) continue;
+        workers.insert(engine.worker_id);
+        longest = std::max(longest, engine.still_for);
+    }
+    const std::ptrdiff_t more = std::max<std::ptrdiff_t>(0, std::ssize(workers) - most_named);
+    std::string names;
+    std::for_each(workers.begin(), std::prev(workers.end(), more),
+                  [&names](std::string_view name) { names.append(names.empty() ? "" : ", ").append(name); });
+    Condition found{Type::engines_stuck,
+                    workers.size() == 1
+                        ? "Engine " + names + " has requests, but has made no progress for "
+                        : "Engines " + names + (more > 0 ? " and " + std::to_string(more) + " more" : "") +
+                              " have requests, but have made no progress for up to ",
+                    workers.size() == 1 ? "Restart it." : "Restart them.", names};
+    found.message += wire::rounded_time(longest) + '.';
+    found.since = facts.now - longest;
+    return found;
+}
+
 std::optional<Condition> hold_condition(const ModelFacts& facts, const Hold& hold, const RoleWhy& why) {
     constexpr Seconds first_reports{30.0};  // of an engine that has just started
     const std::string count = pluralized(why.expected.value_or(why.ready).count(), "replica");
     switch (hold.reason) {
         case Reason::engines_stuck:
+            // A planner that has restarted may not know their names.
+            if (has_stuck(facts, hold.role)) return std::nullopt;
             return Condition{Type::engines_stuck, "Some engines have requests but make no progress.",
                              "Restart them."};
         case Reason::engines_missing:
@@ -62,7 +97,8 @@ std::optional<Condition> hold_condition(const ModelFacts& facts, const Hold& hol
             if (facts.now - hold.since < first_reports ||
                 (hold.deadline &&
                  *hold.deadline - hold.since < facts.config.policy.engine_silent + first_reports) ||
-                facts.silent_since[hold.role] || !facts.scrape_error.empty() || why.ready == Replicas{0})
+                facts.silent_since[hold.role] || !facts.scrape_error.empty() || why.ready == Replicas{0} ||
+                has_stuck(facts, hold.role))
                 return std::nullopt;
             return Condition{Type::metrics_missing,
                              "Some engines report no metrics, which blocks scale-downs.",
@@ -90,11 +126,14 @@ std::optional<Condition> hold_condition(const ModelFacts& facts, const Hold& hol
                              "Raise it, lower the power cap of the GPUs, or finish the rolling update."};
         case Reason::store_unavailable:
         case Reason::fleet_not_ready:
-            // The fleet, the store or the failed decisions have said why.
-            if (facts.sees_pods || (facts.unapplied && facts.unapplied->failed > 1)) return std::nullopt;
-            return Condition{Type::scale_not_applied,
-                             "Cannot scale now, because " + std::string{reason_text(hold.reason).cause} + ".",
-                             "See the planner's log.", "refusal", Severity::warning};
+            // The fleet, the store, the failed decisions or the shared budget have said why.
+            if (facts.sees_pods || (facts.unapplied && facts.unapplied->failed > 1) ||
+                (hold.reason == Reason::fleet_not_ready && has(facts.found, Type::awaiting_gpus)))
+                return std::nullopt;
+            return Condition{
+                Type::scale_not_applied,
+                "Cannot scale now, because " + std::string{hold_text(hold.reason, why).cause} + ".",
+                "See the planner's log.", "refusal", Severity::warning};
         case Reason::decision_refused:
             return Condition{Type::scale_not_applied, "Another planner writes to the decision store.",
                              "Stop one of them."};
@@ -125,11 +164,13 @@ void add_fallbacks(const std::vector<PoolResult>& pools, Conditions& out) {
     }
 }
 
-// Without the pods, only the counts show that replicas do not come.
+// Without the pods, only the counts show that replicas do not come. Nobody has started those of an order that
+// is not applied.
 void add_missing_replicas(const ModelFacts& facts, Role role, const RoleWhy& why, Conditions& out) {
     constexpr Seconds slack{60.0};
-    if (why.stages && !why.stages->obstacles.empty()) return;
-    const Seconds waited = facts.now - facts.short_since[role].value_or(facts.now);
+    if (facts.unapplied || (why.stages && !why.stages->obstacles.empty())) return;
+    const std::optional<Shortfall>& shortfall = facts.shortfall[role];
+    const Seconds waited = shortfall ? facts.now - shortfall->since : Seconds{0.0};
     const Replicas missing =
         waited > 2.0 * facts.startup + slack ? why.expected.value_or(why.ready) - why.ready : why.unavailable;
     if (missing <= Replicas{0}) return;
@@ -137,7 +178,7 @@ void add_missing_replicas(const ModelFacts& facts, Role role, const RoleWhy& why
                    pluralized(missing.count(), "replica") + (missing == Replicas{1} ? " is" : " are") +
                        " lost, or did not start in time.",
                    "Look for replicas that wait or crash.", "overdue"});
-    out.back().since = facts.short_since[role];
+    if (shortfall) out.back().since = shortfall->since;
 }
 
 Conditions role_conditions(const ModelFacts& facts, Role role, const RoleWhy& why) {
@@ -151,6 +192,12 @@ Conditions role_conditions(const ModelFacts& facts, Role role, const RoleWhy& wh
         add_missing_replicas(facts, role, why, out);
     }
     if (why.stages) add_fallbacks(why.stages->pools, out);
+    if (why.stages && why.stages->limit.reason == Reason::awaiting_gpus)
+        out.push_back(
+            {Type::awaiting_gpus,
+             "Waiting for other pods to free their GPUs, because more replicas now would bring a node "
+             "that is not needed.",
+             "", "nodes"});
     std::vector<Hold> holds = facts.holds;
     // A tick that keeps the count for a queue names that, although the maximum is what binds.
     if (why.stages && why.maximum && why.ready >= why.maximum && why.stages->recommend.replicas > why.maximum)
@@ -169,6 +216,18 @@ Conditions role_conditions(const ModelFacts& facts, Role role, const RoleWhy& wh
     return out;
 }
 
+// Replicas that are added for one bad engine seem not to help, and it looks overloaded. Those two conditions
+// would only guess at other causes.
+void drop_guesses(const ModelFacts& facts, Role role, Conditions& out) {
+    const std::optional<RoleWhy>& why = facts.report->why.role[role];
+    const bool is_stuck = has_stuck(facts, role);
+    if (!why || !why->stages || !(is_stuck || why->stages->slow_engine)) return;
+    const bool is_hot = is_stuck || why->stages->hot_engine == why->stages->slow_engine;
+    std::erase_if(out, [is_hot](const Condition& one) {
+        return one.type == Type::scaling_does_not_help || (one.type == Type::hot_engine && is_hot);
+    });
+}
+
 Condition silence(const ModelFacts& facts, TimePoint since) {
     Condition found{Type::engines_silent,
                     "No engine has answered for " + wire::rounded_time(facts.now - since) +
@@ -179,18 +238,26 @@ Condition silence(const ModelFacts& facts, TimePoint since) {
     return found;
 }
 
-// What the planner does about late requests.
-std::string response_to_misses(const ModelFacts& facts) {
+// What is being done about late requests. Where a condition names their cause, that has the remedy.
+std::string response_to_misses(const ModelFacts& facts, const Conditions& others) {
+    const auto is_obstacle = [](const Condition& one) {
+        return kind_of(one.type).is_cause && one.type != Type::replicas_starting;
+    };
+    if (std::ranges::any_of(others, is_obstacle)) return "";
     for (const Role role : roles_in(facts.config.mode)) {
         const std::optional<RoleWhy>& why = facts.report->why.role[role];
         if (!why) continue;
-        const Replicas target = facts.report->recommended[role].value_or(why->expected.value_or(why->ready));
+        const Replicas count = why->expected.value_or(why->ready);
         const std::string prefix = RoleName{facts.config.mode, role}.prefix();
-        if (target > why->ready)
-            return prefix + (facts.config.advisory ? "Would scale from " : "Scaling from ") +
-                   std::to_string(why->ready.count()) + " to " + pluralized(target.count(), "replica") + ".";
+        const auto change = [](Replicas from, Replicas to) {
+            return std::to_string(from.count()) + " to " + pluralized(to.count(), "replica") + ".";
+        };
+        if (const auto& advised = facts.report->recommended[role]; facts.config.advisory && advised > count)
+            return prefix + "Would scale from " + change(count, advised.value_or(count));
+        if (const auto& shortfall = facts.shortfall[role]; shortfall && !facts.config.advisory)
+            return prefix + "Scaling from " + change(shortfall->ready, shortfall->desired);
         if (why->stages && why->stages->stabilize.reason == Reason::backlog)
-            return prefix + "Keeping " + pluralized(target.count(), "replica") + ", because " +
+            return prefix + "Keeping " + pluralized(count.count(), "replica") + ", because " +
                    std::string{reason_text(Reason::backlog, *why->stages).cause} + ".";
     }
     return "If this lasts, see dynaplan control --explain.";
@@ -222,10 +289,12 @@ void add_outcomes(const ModelFacts& facts, Conditions& out) {
     if (share >= std::max(critical_share * setting, 1.0 - tolerated_factor * (1.0 - setting)) ||
         (is_measured && measured->requests * (1.0 - share) < least_late_requests))
         return;
+    // Rounded down to a tenth of a percent, like the figure beside it.
+    const double shown = std::floor(1000.0 * share + 1e-6) / 1000.0;
     Condition found{Type::targets_missed,
-                    (is_measured ? "Only " : "Only an estimated ") + wire::percent(share) +
+                    (is_measured ? "Only " : "Only an estimated ") + wire::percent(shown) +
                         " of the requests meet the latency targets.",
-                    response_to_misses(facts)};
+                    response_to_misses(facts, out)};
     if (is_measured && share < critical_share * setting) found.severity = Severity::critical;
     out.push_back(std::move(found));
 }
@@ -257,7 +326,7 @@ Conditions stage_conditions(const Stages& s, std::optional<TimePoint> now) {
                        "Check how the router balances."});
     if (s.slow_engine)
         out.push_back({Type::slow_engine, name(*s.slow_engine) + "is much slower than the others.",
-                       "Check its GPUs, or replace it."});
+                       "Check its GPUs, or replace it.", s.slow_engine->worker_id});
     if (auto finding = long_prompts_finding(s.demand))
         out.push_back({Type::long_prompts, std::move(*finding)});
     for (const BaselineResult& baseline : s.baselines)
@@ -271,6 +340,9 @@ std::optional<Condition> unreachable_target(const PlannerConfig& config, const D
     const bool ttft = phase == Role::prefill;
     const std::optional<Millis>& best = ttft ? report.best_reachable_ttft : report.best_reachable_itl;
     if (!best) return std::nullopt;
+    const std::optional<RoleWhy>& why = report.why.role[config.mode == Mode::agg ? Role::decode : phase];
+    if (why && why->stages && why->stages->demand.load > static_cast<double>(why->ready.count()))
+        return std::nullopt;
     const Millis target = ttft ? config.ttft : config.itl;
     const std::string setting = ttft ? "ttft" : "itl";
     constexpr double all_digits = 6.0;
@@ -290,7 +362,7 @@ std::optional<Condition> unreachable_target(const PlannerConfig& config, const D
 }
 
 Conditions conditions_of(ModelFacts facts) {
-    Conditions out = std::move(facts.found);
+    Conditions out;
     add_orders(facts, out);
     bool is_silent = false;
     for (const Role role : roles_in(facts.config.mode)) {
@@ -298,7 +370,14 @@ Conditions conditions_of(ModelFacts facts) {
             facts.report != nullptr && facts.report->why.role[role] && !facts.config.measure_only;
         Conditions own =
             has_tick ? role_conditions(facts, role, *facts.report->why.role[role]) : Conditions{};
-        if (const auto& since = facts.silent_since[role]) own.push_back(silence(facts, *since));
+        if (has_tick) drop_guesses(facts, role, own);
+        if (has_stuck(facts, role)) {
+            own.push_back(stuck_condition(facts, role));
+            // Its page answers, but gives no report.
+            if (facts.silent_since[role]) own.back().severity = Severity::critical;
+        } else if (const auto& since = facts.silent_since[role]; since && facts.refused_messages.empty()) {
+            own.push_back(silence(facts, *since));
+        }
         is_silent = is_silent || facts.silent_since[role].has_value();
         for (Condition& one : own) {
             one.role = role;
@@ -306,6 +385,13 @@ Conditions conditions_of(ModelFacts facts) {
             out.push_back(std::move(one));
         }
     }
+    Conditions found = std::move(facts.found);
+    out.insert(out.begin(), std::move_iterator{found.begin()}, std::move_iterator{found.end()});
+    if (!facts.refused_messages.empty())
+        out.push_back({Type::engines_silent,
+                       "Every message of the engines is refused (" + facts.refused_messages +
+                           "), so the load is unknown.",
+                       "Check what they publish, and see the planner's log.", "refused"});
     if (!is_silent && !facts.scrape_error.empty()) out.push_back({Type::metrics_missing, facts.scrape_error});
     if (facts.report != nullptr && !is_silent && !facts.config.measure_only) add_outcomes(facts, out);
 

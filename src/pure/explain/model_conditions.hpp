@@ -22,14 +22,30 @@ struct UnappliedOrders {
     std::string refusal{};    // in the words of the cluster or the scheduler, if it gave any
 };
 
+// Fewer replicas are ready than the fleet has been told to run.
+struct Shortfall {
+    Replicas ready{};
+    Replicas desired{};
+    TimePoint since{};  // when a replica last came
+};
+
+// A worker that has requests, and runs no pass.
+struct StuckEngine {
+    Role role{};
+    std::string worker_id;
+    Seconds still_for{};
+};
+
 struct ModelFacts {
     const PlannerConfig& config;
     TimePoint now{};
     const DiagnosticsReport* report = nullptr;  // of the last tick
     std::vector<Hold> holds{};
     PerRole<std::optional<TimePoint>> silent_since{};  // while none of a role's engines is heard
-    PerRole<std::optional<TimePoint>> short_since{};   // while a role has fewer replicas than it should
-    std::string scrape_error{};                        // why engines cannot be found or read
+    PerRole<std::optional<Shortfall>> shortfall{};
+    std::vector<StuckEngine> stuck{};
+    std::string scrape_error{};      // why engines cannot be found or read
+    std::string refused_messages{};  // the cause, while all messages of the engines are refused
     std::optional<UnappliedOrders> unapplied{};
     Seconds startup{0.0};
     bool is_pinned = false;
@@ -44,7 +60,8 @@ struct ModelFacts {
 // Those that the stages of one role have found.
 [[nodiscard]] Conditions stage_conditions(const Stages&, std::optional<TimePoint> now);
 [[nodiscard]] Condition obstacle_condition(const ObstacleResult&);
-// Set if even an idle replica missed the TTFT target (prefill) or the ITL target (decode).
+// Set if even an idle replica missed the TTFT target (prefill) or the ITL target (decode). An overloaded
+// role shows too little of an idle replica to say so.
 [[nodiscard]] std::optional<Condition> unreachable_target(const PlannerConfig&, const DiagnosticsReport&,
                                                           Role phase);
 

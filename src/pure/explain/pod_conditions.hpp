@@ -22,12 +22,21 @@ public:
     };
 
     void update(std::span<const wire::Pod>, TimePoint now);
-    // At most one for the pods without a node, and one for the others. Pods that fail have their own.
+    // At most one each for the pods that wait for a node, that have lost theirs, that have stopped serving,
+    // and that start. Pods whose containers fail have their own.
     [[nodiscard]] Conditions conditions(std::span<const wire::Pod>, TimePoint now, const Rules&) const;
 
 private:
-    std::map<std::string, TimePoint> since_;  // by name and uid
+    struct History {
+        TimePoint since{};  // it has served, or has not
+        bool serves = false;
+        bool has_served = false;
+    };
+    std::map<std::string, History> pods_;  // by name and uid
 };
+
+// For a workload that lacks replicas. Empty if the failure is too old to be the cause. `now` is a Unix time.
+[[nodiscard]] std::optional<Condition> failed_pod_condition(const wire::FailedPod&, TimePoint now);
 
 // `workload` is as kubectl takes it.
 [[nodiscard]] Condition abort_condition(std::string_view name_space, std::string_view workload,

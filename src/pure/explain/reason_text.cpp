@@ -54,6 +54,12 @@ ReasonText default_policy_text(Reason reason) {
         case schedule_applied: return {"a schedule requires this count", "the scheduled period is over"};
         case floor_applied:
         case scale: return {"the traffic forecast requires this count"};
+        case paused:
+            return {"the role is paused",
+                    "the pause expires, you run dynaplan resume, or you unset pause_prefill or pause_decode"};
+        case fleet_not_ready:
+            return {"the shared GPU budget or the fleet does not admit the change yet",
+                    "a retry is accepted"};
         case disabled: return {"load scaling is disabled"};
         case step_capped: return {"the scaling rate is limited", "the next step is allowed"};
         case budget_capped: return {"the GPU budget is exhausted", "the load falls or you raise the budget"};

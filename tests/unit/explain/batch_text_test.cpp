@@ -36,5 +36,11 @@ TEST_CASE("batch text: a backlog that leaves its lease unused for a minute is wa
     }
 }
 
+TEST_CASE("batch text: the backlog of a dispatcher that has gone has no end") {
+    const BatchResult batch{
+        .dispatchers = {{.name = "nightly", .fault = DispatcherFault::expired, .backlog = 8000}}};
+    CHECK(backlog_notes(batch).at(0) == "The dispatcher 'nightly' last had a backlog of 8000 requests.");
+}
+
 }  // namespace
 }  // namespace dynaplan::explain::batch_text_test

@@ -91,12 +91,16 @@ const std::vector<Fault>& faults() {
         {"2 replicas are lost, or did not start", 2,
          [=](Model& m) {
              m.report.why.role.decode->expected = Replicas{4};
-             m.facts.short_since.decode = before;
+             m.facts.shortfall.decode = {Replicas{2}, Replicas{4}, before};
          }},
         {"No engine has answered for 10 minutes", 2, [=](Model& m) { m.facts.silent_since.decode = before; }},
         {"Even an idle replica", 3, [](Model& m) { m.report.best_reachable_itl = Millis{90.0}; }},
         {"paused", 4, found(ConditionType::paused, "Scaling is paused.")},
         {"make no progress", 5, [](Model& m) { m.hold(Reason::engines_stuck); }},
+        {"Engine chat-1 has requests, but has made no progress for 3 hours", 5,
+         [](Model& m) {
+             m.facts.stuck.push_back({Role::decode, "chat-1", Seconds{3 * 3600.0}});
+         }},
         {"much slower", 5,
          [](Model& m) {
              m.stages().slow_engine = EngineKey{"a", 0};
@@ -104,20 +108,22 @@ const std::vector<Fault>& faults() {
         {"Limited to 2 GPUs by max_gpu_budget", 6, [](Model& m) { m.hold(Reason::budget_capped); }},
         {"total_gpu_power_limit", 6, [](Model& m) { m.hold(Reason::power_budget_clamped); }},
         {"by the maximum replica count", 6, [](Model& m) { m.hold(Reason::maximum_applied); }},
-        {"overloaded while most others", 7,
+        {"Waiting for other pods to free their GPUs", 7,
+         [](Model& m) { m.stages().limit.reason = Reason::awaiting_gpus; }},
+        {"overloaded while most others", 8,
          [](Model& m) {
              m.stages().hot_engine = EngineKey{"b", 0};
          }},
-        {"Long prompts", 7,
+        {"Long prompts", 8,
          [](Model& m) {
              m.stages().demand.long_prompt_share = 0.2;
              m.stages().demand.long_prompt_tokens = 9000.0;
          }},
-        {"Scaling does not help", 7,
+        {"Scaling does not help", 8,
          [](Model& m) {
              m.stages().baselines.push_back({Symptom::queue, 9.0, now});
          }},
-        {"1 pod has waited 10 minutes for a node", 8,
+        {"1 pod has waited 10 minutes for a node (pod unplaced: Unschedulable). If no node", 9,
          [](Model& m) {
              m.add_pod(
                  "unplaced",
@@ -157,6 +163,7 @@ TEST_CASE("conditions: of two faults, the line names the worse, and the list has
             other.apply(model);
             worse.apply(model);
             const bool is_silent = model.facts.silent_since.decode.has_value();
+            if (is_silent && !model.facts.stuck.empty()) continue;  // it is the cause of the silence
             if (is_silent && worse.harm < 2) CHECK(model.conditions().front().severity == Severity::critical);
             CHECK_MESSAGE(model.line().find(worse.words) != std::string::npos, model.line());
             const auto has_words = [&](const Condition& one) {
@@ -165,7 +172,10 @@ TEST_CASE("conditions: of two faults, the line names the worse, and the list has
             // An obstacle says more than that replicas are missing, and a maximum that is not reached is no
             // limit.
             const RoleWhy& why = model.report.why.role.decode.value();
-            if (why.ready == why.expected)
+            // One bad engine explains what scaling does not cure, and a stuck one outranks the silence.
+            const bool is_guess =
+                other.harm == 8 && (!model.facts.stuck.empty() || model.stages().slow_engine);
+            if (why.ready == why.expected && !is_guess)
                 CHECK_MESSAGE(std::ranges::any_of(model.conditions(), has_words), std::string{other.words});
         }
     }
@@ -177,6 +187,8 @@ TEST_CASE("conditions: late requests without a known cause take the line, and a 
     CHECK(model.line().empty());
     model.attain(0.03);
     model.report.recommended.decode = Replicas{4};
+    CHECK(model.line().find("Scaling from") == std::string::npos);  // the proposal may be refused
+    model.facts.shortfall.decode = {Replicas{2}, Replicas{4}, now};
     CHECK(model.line() == "Only 3% of the requests meet the latency targets. Scaling from 2 to 4 replicas.");
     CHECK(model.conditions().front().severity == Severity::critical);
 }
@@ -199,6 +211,77 @@ TEST_CASE(
         CHECK(model.conditions().at(0).severity == Severity::warning);
         CHECK(model.line().find(words) != std::string::npos);
     }
+}
+
+TEST_CASE("conditions: no scale-up is announced beside its refusal, or for a stuck engine") {
+    Model model;
+    model.attain(0.03);
+    SUBCASE("refused") {
+        model.report.recommended.decode = Replicas{4};
+        model.facts.shortfall.decode = {Replicas{2}, Replicas{4}, now};
+        model.facts.unapplied = {"4", now, 9, false, true, "403"};
+    }
+    SUBCASE("stuck") {
+        model.report.why.role.decode->expected = Replicas{3};
+        model.facts.stuck.push_back({Role::decode, "chat-1", Seconds{700.0}});
+        model.stages().baselines.push_back({Symptom::late_requests, 0.3, now});
+    }
+    const Conditions all = model.conditions();
+    REQUIRE(all.size() == 2);
+    CHECK(all.back().text() == "Only 3% of the requests meet the latency targets.");
+}
+
+TEST_CASE("conditions: replicas that no scheduler has started are not lost") {
+    Model model;
+    model.report.why.role.decode->unavailable = Replicas{3};
+    model.facts.unapplied = {.counts = "5", .since = now - Seconds{40.0}, .is_open = true};
+    CHECK(model.line().starts_with("The decision for 5 replicas has not been acknowledged"));
+}
+
+TEST_CASE("conditions: an overloaded model does not show what an idle replica takes") {
+    Model model;
+    model.report.best_reachable_itl = Millis{221.0};
+    model.stages().demand.load = 4.0;
+    CHECK(model.conditions().empty());
+    model.stages().demand.load = 1.0;
+    CHECK(model.line().starts_with("Even an idle replica"));
+}
+
+TEST_CASE("conditions: a pod that has served, or has lost its node, does not start") {
+    Model model;
+    model.add_pod("p", R"({"phase":"Running","conditions":[{"type":"Ready","status":"True"}]})");
+    PodWaits waits;
+    const auto line_after_serving_for = [&](Seconds time) {
+        waits.update(model.pods, now - Seconds{20.0} - time);
+        model.pods.front().serves = false;
+        waits.update(model.pods, now - Seconds{20.0});
+        return waits.conditions(model.pods, now, {"team", Seconds{300.0}, Seconds{60.0}}).at(0).message;
+    };
+    SUBCASE("it only lacks a probe") {
+        CHECK(line_after_serving_for(Seconds{2.0}).starts_with("Waiting for 1 pod"));
+    }
+    SUBCASE("it has died") {
+        CHECK(line_after_serving_for(Seconds{60.0}).starts_with("1 pod stopped serving 20 seconds ago"));
+    }
+    SUBCASE("its node has died") {
+        model.add_pod(
+            "q",
+            R"({"conditions":[{"type":"Ready","status":"False"},{"type":"ContainersReady","status":"True"}]})");
+        CHECK(model.line().starts_with("1 pod is on a node that is not ready (pod q, node n)"));
+    }
+}
+
+TEST_CASE("conditions: a failed pod is a cause only if the kubelet gives a reason, and only for a while") {
+    const auto failed = [](const std::string& status) {
+        return wire::parse_failed_pod(
+            R"({"metadata":{"name":"p","creationTimestamp":"1970-01-01T00:00:00Z"},"status":)" + status +
+            "}");
+    };
+    CHECK(!failed(R"({"phase":"Failed"})"));
+    CHECK(!failed_pod_condition(failed(R"({"phase":"Failed","reason":"Evicted"})").value(), now));
+    const auto recent = failed(
+        R"({"phase":"Failed","reason":"Evicted","conditions":[{"lastTransitionTime":"1970-01-01T02:46:00Z"}]})");
+    CHECK(failed_pod_condition(recent.value(), now).value().message.ends_with("pod p (Evicted)."));
 }
 
 TEST_CASE("conditions: an attainment that a router hides is not taken for a good one") {

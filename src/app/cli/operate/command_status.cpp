@@ -61,7 +61,8 @@ std::string advice_text(const nlohmann::ordered_json& row) {
 }
 
 // Adds the column STATE, and a row for each model that does not run, unless STATUS tells every state.
-void add_states(std::vector<TextRow>& rows, const nlohmann::ordered_json& models) {
+void add_states(std::vector<TextRow>& rows, const nlohmann::ordered_json& status) {
+    const auto models = status.value("models", nlohmann::ordered_json::array());
     const auto is_told = [](const nlohmann::ordered_json& model) {
         const std::string state = model.value("state", "");
         return state == "scaling" || state == "advising" || state == "measuring";
@@ -75,7 +76,11 @@ void add_states(std::vector<TextRow>& rows, const nlohmann::ordered_json& models
             return one.front() == model.value("name", "");
         });
         if (row != rows.end()) {
-            row->insert(row->end() - 1, state);
+            const auto& running = status.at("deployments");
+            const auto place = static_cast<std::size_t>(row - rows.begin() - 1);
+            const bool is_paused =
+                state == "scaling" && place < running.size() && running[place].value("paused", false);
+            row->insert(row->end() - 1, is_paused ? "paused" : state);
             continue;
         }
         TextRow& added = rows.emplace_back(columns, "-");
@@ -126,7 +131,11 @@ std::string status_text(const nlohmann::ordered_json& status) {
         gpus = gpus && !is_unknown ? std::optional{*gpus + own.value_or(0.0)} : std::nullopt;
     }
     const auto budget = number_at(status, "budget");
-    add_states(rows, status.value("models", nlohmann::ordered_json::array()));
+    add_states(rows, status);
+    if (rows.size() == 1 && status.value("models_listed", true))
+        notes +=
+            "There is no model yet. Label a workload with dynaplan/managed=true, or add an entry to "
+            "deployments in the configuration.\n";
     return table_text(rows) + teams_text(status) +
            (budget && gpus ? figure_text(gpus) + " of " + figure_text(budget) + " GPUs are in use.\n" : "") +
            notes + node_status_text(status);

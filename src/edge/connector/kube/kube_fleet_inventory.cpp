@@ -307,6 +307,11 @@ explain::Conditions KubeFleet::conditions_of(const Part& part) const {
         part.waits.conditions(pods, wall_time(),
                               {address().name_space, options_.pods.grace, options_.pods.startup(),
                                part.told && part.told->unschedulable > Replicas{0}});
+    if (const auto failed = watch_.failed_pod_of(part.object);
+        failed && part.told && part.told->ready < part.told->expected) {
+        if (auto found = explain::failed_pod_condition(*failed, wall_time()))
+            out.push_back(std::move(*found));
+    }
     for (explain::Condition& one : out) one.message.insert(0, prefix);
     if (part.gone) {
         out.push_back(explain::remark("Kubernetes: " + missing(part), ConditionType::workload_missing));

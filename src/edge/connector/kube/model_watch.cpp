@@ -15,16 +15,17 @@ namespace {
 constexpr std::chrono::seconds watch_renewal{120};
 constexpr Seconds pods_stale_max{30.0};  // until the workload's status is believed instead
 
-void take_pod(std::map<std::string, wire::Pod>& pods, const net::KubeObject& object,
-              const wire::AcceleratorNames& accelerators) {
+}  // namespace
+
+void ModelWatch::Selection::take(const net::KubeObject& object, const wire::AcceleratorNames& accelerators) {
     if (auto pod = wire::parse_pod(object.json, accelerators)) {
         pods.insert_or_assign(object.name, std::move(*pod));
     } else {
         pods.erase(object.name);
+        auto failed = wire::parse_failed_pod(object.json);
+        if (failed && (!failed_pod || failed->at >= failed_pod->at)) failed_pod = std::move(failed);
     }
 }
-
-}  // namespace
 
 void ModelWatch::follow_workloads(const std::vector<wire::WorkloadAddress>& addresses) {
     auto before = std::exchange(workloads_, {});
@@ -81,13 +82,13 @@ net::KubeWatch::Callbacks ModelWatch::pod_callbacks(Selection& selection) {
     net::KubeWatch::Callbacks callbacks;
     callbacks.on_listing = [this, &selection](const std::vector<net::KubeObject>& objects) {
         selection.pods.clear();
-        for (const net::KubeObject& object : objects) take_pod(selection.pods, object, options_.accelerators);
+        for (const net::KubeObject& object : objects) selection.take(object, options_.accelerators);
         selection.answered = selection.listed = true;
         selection.stale_since.reset();
         callbacks_.on_pods();
     };
     callbacks.on_put = [this, &selection](const net::KubeObject& object) {
-        take_pod(selection.pods, object, options_.accelerators);
+        selection.take(object, options_.accelerators);
         callbacks_.on_pods();
     };
     callbacks.on_delete = [this, &selection](const std::string& name) {
@@ -153,6 +154,12 @@ std::optional<std::vector<wire::Pod>> ModelWatch::pods_of(const std::string& poo
         }
     }
     return pods;
+}
+
+std::optional<wire::FailedPod> ModelWatch::failed_pod_of(const std::string& pool) const {
+    const auto found = selections_.find(pool);
+    return found == selections_.end() || found->second.empty() ? std::nullopt
+                                                               : found->second.back().failed_pod;
 }
 
 std::string ModelWatch::problem() const {

@@ -50,6 +50,8 @@ public:
     [[nodiscard]] bool awaits_pods() const;
     // Empty if they are not followed, cannot be listed, or were last seen too long ago.
     [[nodiscard]] std::optional<std::vector<wire::Pod>> pods_of(const std::string& pool) const;
+    // The newest that was seen, also if it has been deleted since.
+    [[nodiscard]] std::optional<wire::FailedPod> failed_pod_of(const std::string& pool) const;
     // Why some pods are unknown. Empty if none are.
     [[nodiscard]] std::string problem() const;
 
@@ -62,8 +64,10 @@ private:
         std::optional<TimePoint> stale_since{};
         std::string failure{};
         std::optional<TimePoint> replaced_at{};
+        std::optional<wire::FailedPod> failed_pod{};
         std::unique_ptr<net::KubeWatch> watch{};
 
+        void take(const net::KubeObject&, const wire::AcceleratorNames&);
         [[nodiscard]] bool known() const;
     };
     [[nodiscard]] net::KubeWatch::Callbacks pod_callbacks(Selection&);

@@ -117,6 +117,7 @@ void Pauses::refresh() {
         }
         before_.reset();
         current_.reset();
+        service_.pause_end.reset();
         return;
     }
     before_ = base;
@@ -127,6 +128,8 @@ void Pauses::refresh() {
         wanted->pinned = {};
     }
     service_.pinned = wanted->pinned;
+    // A role that the configuration pauses stays paused.
+    service_.pause_end = base.paused.prefill || base.paused.decode ? std::nullopt : wanted->until;
     current_ = std::move(wanted);
     if (!config || !move_to(*config)) static_cast<void>(move_to(plainly_paused(base)));
 }

@@ -61,10 +61,26 @@ void write_texts(wire::JsonWriter& w, std::string_view key, const std::vector<st
     w.end_array();
 }
 
+bool is_unapplied(const Service& service) {
+    const auto refuses = [](const Hold& hold) {
+        return hold.reason == Reason::fleet_not_ready || hold.reason == Reason::store_unavailable ||
+               hold.reason == Reason::decision_refused;
+    };
+    const decision::DecisionRecord* newest = service.coordinator().current();
+    return std::ranges::any_of(service.holds(), refuses) ||
+           (newest != nullptr && newest->state == DecisionState::failed && !service.coordinator().busy());
+}
+
 explain::ExplanationContext context_of(const Service& service, const Surroundings& around) {
     FrontendView view = around.gateway ? around.gateway() : FrontendView{};
     if (view.wakes_on.empty() && around.frontend) view = around.frontend();
-    return {service.planner().config().advisory, service.now(), std::move(view.wakes_on), view.quiet_for};
+    explain::ExplanationContext context{service.planner().config().advisory, service.now(),
+                                        std::move(view.wakes_on), view.quiet_for};
+    if (service.pause_end)
+        context.pause_left =
+            *service.pause_end - TimePoint{} - Millis{static_cast<double>(service.wall_ms())};
+    context.is_unapplied = is_unapplied(service);
+    return context;
 }
 
 void write_problems(wire::JsonWriter& w, const Surroundings& around) {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "explain/condition.hpp"
+#include "explain/model_conditions.hpp"
 #include "port/bus_counts.hpp"
 #include "port/journal.hpp"
 #include "runtime/service.hpp"
@@ -23,7 +23,8 @@ struct DiscoveryView {
     PerRole<std::int64_t> workers;
     std::vector<std::string> remarks;
     std::map<std::string, std::uint64_t, std::less<>> refused;  // records that were not used, by cause
-    std::string model;  // that the workers serve; empty if it is unknown
+    std::string model;                          // that the workers serve; empty if it is unknown
+    std::vector<explain::StuckEngine> stuck{};  // whose pages show requests, and no work
 };
 
 // Who carries decisions out where that is no external scheduler.

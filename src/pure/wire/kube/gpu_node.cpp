@@ -125,6 +125,9 @@ std::optional<GpuNode> parse_gpu_node(std::string_view text, const AcceleratorNa
     node.gpu_type = selected_gpu_type(nlohmann::json{{"nodeSelector", labels}});
     node.is_cordoned = value_at(object, {"spec", "unschedulable"}) == nlohmann::json(true) ||
                        at_path(object, {"metadata", "deletionTimestamp"}) != nullptr;
+    for (const nlohmann::json& condition : items_at(object, {"status", "conditions"})) {
+        if (text_at(condition, {"type"}) == "Ready") node.is_down = text_at(condition, {"status"}) != "True";
+    }
     node.is_reserved = text_at(labels, {"karpenter.sh/capacity-type"}) == "reserved";
     node.traits = nlohmann::json{{"labels", labels},
                                  {"fields", {{"metadata.name", value_at(object, {"metadata", "name"})}}},

@@ -19,6 +19,7 @@ struct GpuNode {
     bool is_cordoned = false;
     bool is_reserved = false;  // it is paid for even when it is gone
     std::string traits;        // its labels, taints and GPU resources, for Placement
+    bool is_down = false;      // its condition Ready is False or Unknown
 
     [[nodiscard]] bool has_whole_gpus() const { return capacity == gpus; }
     bool operator==(const GpuNode&) const = default;

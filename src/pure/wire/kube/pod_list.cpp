@@ -97,10 +97,14 @@ Obstacle unready_state(const PodValue& status) {
 }
 
 void read_pod_status(const PodValue& status, Pod& pod) {
+    bool containers_ready = false;
+    bool lacks_reason = false;
     for (const PodValue& condition : pod_items(status["conditions"])) {
         const std::string type = pod_text(condition["type"]);
         const std::string holds = pod_text(condition["status"]);
         if (type == "Ready") pod.ready = holds == "True";
+        if (type == "Ready") lacks_reason = pod_text(condition["reason"]).empty();
+        if (type == "ContainersReady") containers_ready = holds == "True";
         if (type == "DisruptionTarget" && holds == "True") pod.disruption = obstacle_in(condition);
         if (type != "PodScheduled" || holds != "False") continue;
         Obstacle found = obstacle_in(condition);
@@ -115,6 +119,8 @@ void read_pod_status(const PodValue& status, Pod& pod) {
         }
     }
     if (pod.terminating) pod.obstacle.reset();
+    // The node controller changes only the status of Ready. A kubelet would give a reason.
+    pod.node_lost = !pod.ready && containers_ready && lacks_reason;
     if (!pod.ready) pod.state = unready_state(status);
 }
 
@@ -293,6 +299,22 @@ std::optional<Pod> parse_pod(std::string_view text, const AcceleratorNames& acce
     read_pod_status(item["status"], pod);
     read_pod_claims(item, pod);
     read_pod_engine(item, accelerators, pod);
+    return pod;
+}
+
+std::optional<FailedPod> parse_failed_pod(std::string_view text) {
+    DomParser parser;
+    const PodValue item = parser.parse(text);
+    FailedPod pod{pod_text(item["metadata"]["name"]), pod_text(item["spec"]["nodeName"]),
+                  obstacle_in(item["status"])};
+    // A pod that is deleted can also end in this phase, but has no reason.
+    if (pod_text(item["status"]["phase"]) != "Failed" || pod.cause.reason.empty()) return std::nullopt;
+    const auto take_time = [&pod](const PodValue& time) {
+        pod.at = std::max(pod.at, read_date_time(pod_text(time)).value_or(pod.at));
+    };
+    take_time(item["metadata"]["creationTimestamp"]);
+    for (const PodValue& condition : pod_items(item["status"]["conditions"]))
+        take_time(condition["lastTransitionTime"]);
     return pod;
 }
 

@@ -44,6 +44,7 @@ struct Pod {
     std::optional<bool> serves;           // by what its engine does, where that contradicts `ready`
     std::optional<Obstacle> obstacle;     // why it does not start
     Obstacle state;                       // while it is not ready: what it does, in the words of Kubernetes
+    bool node_lost = false;               // the control plane has marked it, because its node is not ready
     std::optional<Obstacle> failure;      // of a container, from its first crash on
     std::optional<Obstacle> disruption;   // its condition DisruptionTarget
 
@@ -88,5 +89,15 @@ struct Pod {
 
 // Empty if the text is no object, or the pod has ended.
 std::optional<Pod> parse_pod(std::string_view text, const AcceleratorNames& = {});
+
+// A pod that the kubelet has rejected or evicted. It holds nothing, and its controller makes another.
+struct FailedPod {
+    std::string name;
+    std::string node;
+    Obstacle cause;
+    TimePoint at{};  // Unix time of the last change that it shows
+};
+// Empty for any other pod.
+std::optional<FailedPod> parse_failed_pod(std::string_view text);
 
 }  // namespace dynaplan::wire

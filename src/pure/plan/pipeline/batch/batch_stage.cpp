@@ -42,7 +42,7 @@ double ramp_step(double whole, const RequestPrice& price, const RoleOutcome& ent
 DispatcherResult with_end(const Dispatcher& d, double in_reach, TimePoint now) {
     constexpr double longest_s = 1e9;
     DispatcherResult out = d.result(now);
-    if (!(d.backlog > 0)) return out;
+    if (!(d.backlog > 0) || d.expired(now)) return out;
     double end_s = ratio(d.remaining(), d.rps, HUGE_VAL);
     if (d.has_deadline(now)) {
         const double left_s = out.deadline_in->count();
