@@ -28,6 +28,10 @@ ROWS = """Object.fromEntries([...document.querySelectorAll('[aria-label=Models] 
     ...Object.fromEntries([...row.cells].map((cell) => [cell.dataset.label, cell.textContent]))}]))"""
 TILES = """Object.fromEntries([...document.querySelectorAll('#figures dl')].map(({children: [name, value, about], dataset}) =>
     [name.textContent, {value: value.textContent, about: about.textContent, level: dataset.level}]))"""
+COVERED_PLOTS = """[...document.querySelectorAll('.chart')].filter((chart) => {
+    const [legend, plot] = ['.legend .bg', '.nsewdrag'].map((part) => chart.querySelector(part)?.getBoundingClientRect());
+    return legend?.height && plot?.height && legend.bottom > plot.top + 2;
+}).map((chart) => chart.closest('section').id)"""
 CUT_TABLES = "[...document.querySelectorAll('.table')].filter((table) => table.scrollHeight > table.clientHeight).length"
 
 
@@ -58,6 +62,7 @@ class OnCall(ModelsCase):
             self.browser.wait_for("[...document.querySelectorAll('.chart')].every((chart) => !chart.layout || !chart.clientWidth ||"
                                   " chart.closest('details') || chart.layout.width === chart.clientWidth)")
             self.assertLessEqual(self.browser.ask("document.documentElement.scrollWidth"), width)
+            self.browser.wait_for(COVERED_PLOTS, lambda covered: not covered)
             self.browser.picture(PICTURES / f"on-call-{name}-{width}.png", whole_page=True)
 
     def test_the_last_of_20_models_comes_first_when_its_scale_up_is_refused(self) -> None:
@@ -147,6 +152,34 @@ class OnCall(ModelsCase):
         browser.wait_for("document.querySelector('#traffic .chart')?.data?.map(({name}) => name.split(',')[0]) ?? []",
                          lambda names: {"online", "batch"} <= set(names))
         self.take_pictures("deadline")
+        dispatcher.kill()
+        browser.wait_for(text_of("#blocking"), lambda text: "'nightly' last had a backlog" in text and "ends in" not in text)
+        self.assertNotIn("ends_in_s", json.dumps(models.rows()["chat"]["batch"]))
+
+    def test_an_empty_start_and_a_paused_model(self) -> None:
+        browser = self.browser
+        planner = self.serve({"gpu_price": 2})
+        browser.visit(planner.url + "/")
+        self.assertNotIn("gpu_price", browser.wait_for(text_of("main"), lambda text: "dynaplan/managed=true" in text))
+        self.cluster.add_model("a", "chat", rate=3, pause="true")
+        self.cluster.add_model("a", "typo", ttft="fast")
+        browser.wait_for(ROWS, lambda rows: rows.get("a_chat", {}).get("State") == "paused")
+
+    def test_a_decision_shows_its_own_fate_and_why_it_was_made(self) -> None:
+        browser = self.browser
+        chat = self.cluster.add_model("a", "chat", rate=150, max_replicas=2)
+        planner = self.serve_scaling(chat)
+        planner.wait_replicas(chat, 2)
+        browser.visit(planner.url + "/deployments/a_chat/")
+        self.assertIn("More capacity needed", browser.wait_for(text_of("#recent"), lambda text: "1 → 2" in text and "#0" in text))
+        # After a restart, the state has a decision that the run's data lack.
+        run = {"from": 1000, "to": 1020, "unix_offset": 0}
+        for published_at, fate in ("1970-01-01T00:15:00Z", "not published"), ("1970-01-01T00:17:00Z", "#7 acknowledged"):
+            state = {"decision": {"decision_id": 7, "state": "acknowledged", "published_at": published_at}}
+            self.assertEqual(browser.ask(f"""((data) => {{
+                Live.prototype.addPublication.call({json.dumps({"state": state})}, data);
+                return fate(data.decisions[0]);
+            }})({json.dumps({"run": run, "decisions": [{"t": 20_000}]})})"""), fate)
 
     def test_a_planner_that_hangs_and_costs_that_fail(self) -> None:
         browser = self.browser

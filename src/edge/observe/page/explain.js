@@ -42,8 +42,11 @@ const grows = (decision, role) => {
   return Math.sign(side.target - (side.expected ?? side.ready ?? side.target));
 };
 
+const presentReason = (decision) => decisionReason(decision, ROLES.some((role) => change(decision, role) && grows(decision, role) > 0));
+
 function fate(decision) {
   if (decision.advised) return 'dry run';
+  if (decision.refused === 'not_ready' && decision.decision_id === undefined) return 'postponed';
   if (decision.refused && decision.decision_id === undefined) return `refused: ${decision.refused}`;
   if (decision.decision_id === undefined) return 'not published';
   const after = decision.outcome_t === undefined ? '' : ` after ${duration((decision.outcome_t - decision.t) / 1000)}`;
@@ -162,7 +165,7 @@ const why = (decision) => ROLES.filter((role) => decision.why && decision.why[ro
 
 // For explainOnHover(), which sets it as text.
 function decisionHover(run, decision, role) {
-  const lines = [`${run.withRole(role, change(decision, role))}: ${describe(decision).text} (${decision.reason})`, `${run.time.text(decision.t)}, ${fate(decision)}`];
+  const lines = [`${run.withRole(role, change(decision, role))}: ${presentReason(decision)} (${decision.reason})`, `${run.time.text(decision.t)}, ${fate(decision)}`];
   if (decision.times > 1) lines.push(`proposed ${decision.times} times`);
   for (const [of, sentences] of why(decision)) {
     if (of === role) lines.push('', ...sentences);

@@ -30,7 +30,7 @@ const HISTORY_CHARTS = [
 
 const pastChange = (counts) => !counts ? '' : counts.from === counts.to ? String(counts.to) : `${counts.from ?? '?'} → ${counts.to}`;
 const pastFate = ({decision_id: id, state}) => id === null ? 'dry run' : `#${id} ${state.replace('_', ' ')}`;
-const pastReason = (decision) => decision.reason ? describe(decision).text : 'Unknown';
+const pastReason = (decision) => !decision.reason ? 'Unknown' : decisionReason(decision, ROLES.some((role) => decision[role]?.to > (decision[role]?.from ?? Infinity)));
 
 // For decisionColumns().
 const pastDecisionCells = (run, decision) => [
@@ -76,7 +76,7 @@ function drawPast(run) {
   for (const {card, traces} of charts) card.hidden = !traces.length;
   stack.hidden = charts.every(({card}) => card.hidden);
   for (const {chart, card, traces} of charts.filter((one) => !one.card.hidden)) {
-    const layout = {...stackLayout(look.layout(), card), showlegend: true, shapes: shadedPeriods(run, 'paused')};
+    const layout = {...stackLayout(look.layout(), card, traces), showlegend: true, shapes: shadedPeriods(run, 'paused')};
     if (chart.range) layout.yaxis.range = chart.range(traces);
     drawChart(chart.id, run.time, traces, layout, chart.unit);
   }

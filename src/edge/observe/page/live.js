@@ -3,6 +3,8 @@
 
 // The planner sends its state at least every 10 s.
 const LONGEST_SILENCE_S = 25;
+// Between the time of a tick and the wall clock.
+const CLOCK_SLACK_MS = 500;
 const LIVE_CHARTS_S = 4 * 3600;
 
 const LIVE_STATES = {
@@ -109,10 +111,12 @@ class Live {
     this.show();
   }
 
-  // The data end at the last tick, before its decision was published. The state already has that decision.
-  addPublication({decisions}) {
+  // The data end at the last tick, before its decision was published. The state has that decision, unless it was refused.
+  addPublication({decisions, run}) {
     const [last, newest] = [decisions.at(-1), this.state?.decision];
     if (!last || !newest || last.advised || last.refused || last.decision_id !== undefined) return;
+    const proposedAt = new TimeAxis(run).at(last.t);
+    if (!(Date.parse(newest.published_at) >= proposedAt - CLOCK_SLACK_MS)) return;
     if (decisions.some((decision) => decision.decision_id === newest.decision_id)) return;
     last.decision_id = newest.decision_id;
     if (newest.state !== 'published') last.outcome = newest.state;

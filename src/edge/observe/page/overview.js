@@ -39,12 +39,14 @@ function figureCells(model) {
           roles.map(({load}) => orDash(load)).join(' + '), attainmentCell(model), orDash(row.cost_per_hour, amount)];
 }
 
+const stateText = ({row, record}) => row?.paused && record?.state === 'scaling' ? 'paused' : record?.state.replace('_', ' ') ?? '–';
+
 // While all models run, Status tells their states.
 function modelTable(models, now) {
   const withStates = models.some(({record}) => record && !['scaling', 'advising', 'measuring', 'paused'].includes(record.state));
   const figures = ['Ready / desired', 'GPUs', 'Requests/s', 'Load', 'Attainment', 'Cost an hour'].map((name) => ({name, kind: 'number'}));
   const rows = models.map((model) => [element('a', model.name, {href: `deployments/${encodeURIComponent(model.name)}/`}), ...figureCells(model),
-                                      ...(withStates ? [model.record?.state.replace('_', ' ') ?? '–'] : []), statusCell(model, now)]);
+                                      ...(withStates ? [stateText(model)] : []), statusCell(model, now)]);
   const frame = labelledTable('Models', ['Model', ...figures, ...(withStates ? ['State'] : []), {name: 'Status', kind: 'prose'}], rows);
   frame.querySelectorAll('tbody tr').forEach((line, i) => { line.dataset.key = models[i].name; });
   return frame;
@@ -91,7 +93,9 @@ function overviewTiles(models, {deployments, budget}) {
     modelsTile(models),
     gpusTile(models, budget),
     tile('Requests/s', amount(online), batch ? `online; ${amount(batch)} more are batch work` : 'of all models'),
-    tile('Cost an hour', priced ? amount(sum('cost_per_hour')) : 'No price', priced ? `of ${counted(priced, 'model')}` : 'set gpu_price in the configuration'),
+    priced ? tile('Cost an hour', amount(sum('cost_per_hour')), `of ${counted(priced, 'model')}`)
+    : deployments.some((row) => row.gpus > 0) ? tile('Cost an hour', 'No price', 'set gpu_price in the configuration')
+    : tile('Cost an hour', '–', 'no model is measured yet'),
   ];
 }
 
@@ -127,7 +131,7 @@ function drawSharedGpus({shared_gpus: {from: complete, budget, models}, now}) {
   const chart = card.querySelector('.chart');
   card.hidden = !traces.length;
   if (card.hidden) return;
-  const layout = {...look.layout(230), width: chart.clientWidth, hovermode: 'x unified', showlegend: true, uirevision: 'keep'};
+  const layout = {...look.layout(230 + legendRoom(traces)), width: chart.clientWidth, hovermode: 'x unified', showlegend: true, uirevision: 'keep'};
   layout.xaxis.type = 'date';
   layout.yaxis.title.text = 'GPUs';
   layout.legend.traceorder = 'normal';
@@ -175,8 +179,10 @@ class Overview {
     const models = listedModels(status);
     fill('alerts', status.conditions.map((condition) => conditionNote(condition, status.now)));
     fill('figures', overviewTiles(models, status));
-    fill('models', [element('h2', 'Models'), element('p', 'Problems come first. The load is in replicas. A ~ marks an estimated attainment.'),
-                    modelTable(models, status.now), ...teamTable(status)]);
+    const listing = models.length || !status.models_listed
+      ? [element('p', 'Problems come first. The load is in replicas. A ~ marks an estimated attainment.'), modelTable(models, status.now)]
+      : [element('p', 'There is no model yet. Label a workload with dynaplan/managed=true, or add an entry to deployments in the configuration.')];
+    fill('models', [element('h2', 'Models'), ...listing, ...teamTable(status)]);
     fill('nodes', nodePicture(status));
     // The chart takes longer than the rest, which is shown first.
     requestAnimationFrame(() => setTimeout(() => drawSharedGpus(this.status)));

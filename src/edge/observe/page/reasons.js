@@ -59,7 +59,7 @@ const REASONS = {
   power_budget_clamped: {text: 'Power budget reached', blocks: true},
   power_budget_scale_up_suppressed: {text: 'Power budget blocks scale-up', blocks: true},
   store_unavailable: {text: 'Decisions cannot be stored or applied', blocks: true},
-  fleet_not_ready: {text: 'The fleet refused the change', blocks: true},
+  fleet_not_ready: {text: 'Waiting for the shared GPU budget or the fleet', blocks: true},
   decision_refused: {text: 'Write conflict in the decision store', blocks: true},
 };
 
@@ -67,3 +67,7 @@ const REASONS = {
 const WARM_UP = {text: 'Warming up, no scale-down yet', blocks: true};
 
 const describe = ({reason, warm_up}) => warm_up ? WARM_UP : REASONS[reason] ?? {text: reason};
+
+// A scale-up that was made smaller has the limit as its reason, although that is not why it was made.
+const SCALE_UP_LIMITS = ['step_capped', 'maximum_applied', 'budget_capped', 'power_budget_clamped', 'awaiting_gpus'];
+const decisionReason = ({reason}, adds) => describe({reason: adds && SCALE_UP_LIMITS.includes(reason) ? 'scale_up' : reason}).text;

@@ -52,7 +52,7 @@ function panelHeight(run, panel) {
 const wholeTicks = (highest, most = 8) => highest < most ? {dtick: 1} : highest < 2 * most ? {dtick: 2} : {};
 
 function panelLayout(run, panel, traces) {
-  const layout = look.layout(panelHeight(run, panel));
+  const layout = look.layout(panelHeight(run, panel) + (panel.rows ? 0 : legendRoom(traces)));
   layout.hovermode = panel.hover || 'x unified';
   layout.showlegend = !panel.rows;
   layout.legend.uirevision = 'keep';  // lines that the user hid stay hidden
@@ -80,7 +80,7 @@ function panelLayout(run, panel, traces) {
   if (own.xaxis) Object.assign(layout.xaxis, own.xaxis, {title: {...layout.xaxis.title, ...own.xaxis.title}, fixedrange: true});
   if (own.xaxis) layout.margin.b = 40;
   layout.shapes = own.shapes ?? [];
-  return panel.share ? stackLayout(layout, document.getElementById(panel.id)) : layout;
+  return panel.share ? stackLayout(layout, document.getElementById(panel.id), traces) : layout;
 }
 
 function drawPanel(run, panel) {

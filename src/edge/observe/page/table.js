@@ -73,7 +73,7 @@ const decisionCells = (run, decision, reason) => [
 
 // `earlier` has the stored decisions from before the run.
 function writeRecentDecisions(run, earlier = []) {
-  const rows = run.data.decisions.slice(-OVERVIEW_ROWS).reverse().map((decision) => decisionCells(run, decision, describe(decision).text));
+  const rows = run.data.decisions.slice(-OVERVIEW_ROWS).reverse().map((decision) => decisionCells(run, decision, presentReason(decision)));
   rows.push(...earlier.map((decision) => pastDecisionCells(run, decision)).reverse().slice(0, OVERVIEW_ROWS - rows.length));
   const title = element('h2', 'Recent decisions');
   if (rows.length) title.append(element('a', 'Show all', {href: earlier.length ? '?last=32d' : '#decisions'}));

@@ -87,8 +87,12 @@ function stackedCard({id, share}, title = '', about = '') {
 // Tells the style sheet where a .stack begins, so that it ends with the window however many warnings stand above it.
 const fitStack = (stack) => stack.style.setProperty('--above', `${Math.ceil(stack.getBoundingClientRect().top + scrollY)}px`);
 
+// On a phone, each entry of a legend can have a row of its own.
+const legendRoom = (traces) => innerWidth > 600 ? 0 : 19 * traces.filter((trace) => trace.showlegend !== false).length;
+
 // Fits a layout into a stackedCard(). Only the lowest chart labels the time axis.
-function stackLayout(layout, card) {
+function stackLayout(layout, card, traces) {
+  card.style.setProperty('--legend', `${legendRoom(traces)}px`);
   fitStack(card.parentNode);
   const isLowest = card === [...card.parentNode.querySelectorAll('section:not([hidden])')].at(-1);
   const chart = card.querySelector('.chart');
