@@ -16,6 +16,7 @@ class Device:
     context_token_ms: float = 0.002
     experts_ms: float = 0  # to read all experts
     noise: float = 0.02  # the standard deviation, as a share of the time
+    hangs_with: str = ""  # a file; while it exists, no pass of vLLM ends
 
     def pass_ms(self, prefill: int, decode: int, context: int) -> float:
         linear = self.base_ms + self.prefill_token_ms * prefill + self.decode_token_ms * decode + self.context_token_ms * context

@@ -31,6 +31,10 @@ class Dynaplan:
         """The figures of the last tick. Empty before the first."""
         return dict(json.loads(get(self._port, "/v1/explain") or "{}").get("roles", {}).get(role, {}).get("why", {}))
 
+    def conditions(self) -> list[dict[str, Any]]:
+        """The worst first."""
+        return list(json.loads(get(self._port, "/v1/status"))["deployments"][0]["conditions"])
+
     def replicas(self, role: str = "decode") -> dict[str, int | None]:
         record = self.state().get("replicas", {}).get(role) or {}
         return {key: record.get(key) for key in ("desired", "ready", "starting", "lost")}

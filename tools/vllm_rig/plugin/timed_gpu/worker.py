@@ -16,11 +16,13 @@ TOKEN = 260  # Any word of the tokenizer will do.
 
 
 class Pass(AsyncModelRunnerOutput):  # type: ignore
-    def __init__(self, output: Any, end: float) -> None:
-        self.output, self.end = output, end
+    def __init__(self, output: Any, end: float, hangs_with: str) -> None:
+        self.output, self.end, self.hangs_with = output, end, hangs_with
 
     def get_output(self) -> Any:
         time.sleep(max(0, self.end - time.monotonic()))
+        while self.hangs_with and os.path.exists(self.hangs_with):
+            time.sleep(0.1)
         return self.output
 
     def get_kv_connector_output(self) -> None:
@@ -56,7 +58,7 @@ class TimedWorker(WorkerBase):  # type: ignore
         seconds = self.gpu.pass_ms(prefill, decode, context) * random.gauss(1, self.gpu.noise) / 1000
         self.free_at = max(self.free_at, time.monotonic()) + seconds
         places = {request: index for index, request in enumerate(tokens)}
-        self.current = Pass(ModelRunnerOutput(list(tokens), places, list(tokens.values())), self.free_at)
+        self.current = Pass(ModelRunnerOutput(list(tokens), places, list(tokens.values())), self.free_at, self.gpu.hangs_with)
         return None
 
     def sample_tokens(self, grammar: Any) -> Pass:
