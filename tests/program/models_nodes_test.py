@@ -274,7 +274,7 @@ class Spare(NodesCase):
         chat = self.add_model("chat", "n1 n1 n2 n3")
         code = self.add_model("code", "n1 n1 n2", namespace="b")
         job = self.cluster.add_pod("ml", "job", 1, "n2")
-        self.cluster.add_pod("ml", "notebook", 0, "n3")
+        self.cluster.add_pod("ml", "agent", 0, "n3").patch({"metadata": {"ownerReferences": [{"kind": "DaemonSet", "name": "agent"}]}})
         self.start(chat, code, settings=WHOLE_NODES | {"scale_down_rate": 50})
         self.wait_equal(lambda: (chat.nodes(), code.nodes()), (["n2"], ["n2"]))
         job.delete()
