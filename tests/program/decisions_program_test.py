@@ -72,7 +72,8 @@ class OneQuestion(LiveCase):
             self.assertEqual(self.decisions(*words).wait(), 0)
         state = planner.answer_when("/v1/state", lambda s: any(h["reason"] == "fleet_not_ready" for h in s["holds"]))
         self.assertEqual(state["decision"]["decision_id"], 1)
-        self.assertIn("the quota allows 1", json.dumps(state))
+        self.assertEqual(state["replicas"]["decode"]["desired"], 1)
+        planner.answer_when("/v1/status", lambda status: "the quota allows 1" in json.dumps(status))
         self.assertEqual(planner.decision(2)["state"], "published")
 
     def test_an_unknown_or_future_id_is_refused_with_the_planners_message(self) -> None:

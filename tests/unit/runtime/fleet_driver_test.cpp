@@ -200,13 +200,17 @@ TEST_CASE("fleet driver: a refusal is logged once and ends with its cause") {
     rig.run_until_order();
 }
 
-TEST_CASE("fleet driver: the wait after repeated failures doubles up to a minute") {
+TEST_CASE("fleet driver: the wait after repeated failures doubles up to 20 s") {
     DriverRig rig;
-    for (const int expected : {0, 5, 10, 20, 40, 60, 60}) {
+    for (const int expected : {0, 5, 10, 20, 20}) {
         rig.run_until_order();
         rig.fleet.answer(Kind::failed);
+        const std::size_t orders = rig.fleet.orders.size();
         int waited = 0;
-        for (; rig.driver.admit({}) && waited < 100; ++waited) rig.run(1);
+        for (; !rig.driver.refusal().empty() && waited < 100; ++waited) {
+            CHECK(rig.fleet.orders.size() == orders);
+            rig.run(1);
+        }
         CHECK(waited == expected);
     }
 }
