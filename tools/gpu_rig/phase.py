@@ -77,6 +77,11 @@ class Phase:
                 signal.alarm(self.trial.limit_s)
                 try:
                     yield
+                except Exception as error:
+                    # The alarm can interrupt a library, such as the start of a thread, which then fails in its own way.
+                    if isinstance(error.__context__, Overrun):
+                        raise error.__context__ from None
+                    raise
                 finally:
                     signal.alarm(0)
             del self.results["failure"]
