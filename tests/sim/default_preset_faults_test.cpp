@@ -105,6 +105,33 @@ TEST_CASE("default preset: replicas that never start are given up once the load 
     }
 }
 
+TEST_CASE("default preset: replicas that serve unheard are not taken for ones that never started") {
+    // Without an inventory and discovery, and only the first 4 workers reach the bus.
+    struct HalfDeaf {
+        Effects step(const Event& event) {
+            const auto* report = std::get_if<FpmArrived>(&event.body);
+            const bool lost = std::holds_alternative<InventoryRead>(event.body) ||
+                              std::holds_alternative<EngineJoined>(event.body) ||
+                              (report != nullptr && std::stoi(std::string{report->fpm.worker_id}) > 4);
+            return lost ? Effects{} : planner.step(event);
+        }
+        plan::Planner planner;
+    };
+    Setup s = steady(Mode::agg, 12.0, 4);
+    s.planner.enable_throughput_scaling = s.fleet.traffic_source = false;
+    s.planner.max_gpu_budget = 64;
+    s.fleet.traffic.load = {Shape::step, 12.0, 30.0, Seconds{600}};
+    HalfDeaf listener{plan::Planner{s.planner}};
+    Fleet fleet{s.fleet, 1};
+    ClosedLoop loop{listener, fleet, LoopLimits{.minimum = {}, .budget = {}}};
+    loop.run_until(at_seconds(6000.0));
+    for (const TargetChange& change : fleet.book().targets()) {
+        INFO(seconds_of(change.at), " s: ", change.from.count(), " to ", change.to.count());
+        CHECK((change.at < at_seconds(600.0) || change.to >= std::min(change.from, Replicas{7})));
+    }
+    CHECK(fleet.scores(at_seconds(1800.0)).attainment > 0.95);
+}
+
 TEST_CASE("default preset: readings of the traffic that miss half of the requests, or count them twice") {
     for (const double counted : {0.5, 2.0}) {
         for (const std::uint64_t seed : seeds) {

@@ -97,6 +97,7 @@ struct Restraint {
     Replicas unready_kept{};  // not ready, and a lower count removes a serving replica before them
     Replicas blocked{};       // of the overdue ones, those that cannot start
     Replicas updating{};      // count as starting, because a rolling update has taken them away
+    Replicas may_serve{};     // should have started, and only their reports could show that they have
     // As in InventoryRead.
     Replicas disrupted{};
     Replicas min_replicas{};

@@ -1,6 +1,8 @@
 // What the planner does while it knows only a part of the load, or has only just seen it.
 #include <algorithm>
+#include <cmath>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -119,6 +121,25 @@ TEST_CASE("a step for silent engines takes no replica that another model needs")
         site[0].pages_blocked = true;
         CHECK(site.run(600.0)[1].least == 12);
     }
+}
+
+TEST_CASE("the only replica of a quiet model is replaced, once") {
+    Site site{{model_of("chat", 0.0, 1)}, 32};
+    site.run(300.0);
+    site[0].pods.front().crashes_until = HUGE_VAL;
+    site.run(site[0].startup_s + 40.0);
+    CHECK(site[0].serving() == 1);
+    CHECK(site.run(hour_s)[0].most <= 2);
+    CHECK(site[0].serving() == 1);
+}
+
+TEST_CASE("a loss of most replicas is replaced within one start") {
+    Site site{{model_of("chat", 35.0, 42)}, 200};
+    site.run(900.0);
+    for (Pod& pod : std::span{site[0].pods}.first(32)) pod.crashes_until = HUGE_VAL;
+    site.run(site[0].startup_s + 60.0);
+    CHECK(site[0].serving() >= 35);
+    CHECK(site.run(hour_s)[0].most <= 32 + 70);
 }
 
 TEST_CASE("idle engines that fall silent get no replica") {

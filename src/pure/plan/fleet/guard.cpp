@@ -169,6 +169,10 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
         r.lost = std::max(Replicas{0}, s.fleet.lost() + s.fleet.overdue(now) - r.overdue);
         r.updating = s.fleet.updating();
         r.unready_kept = s.fleet.unready_kept();
+        if (!inventory.ready && !listed()) {
+            const bool due = s.fleet.starting_since() <= now - planned_startup().value_or(startup_time_);
+            r.may_serve = s.fleet.overdue(now) + (due ? s.fleet.starting(now) : Replicas{0});
+        }
         r.disrupted = inventory.constraints.disrupted;
     }
     r.min_replicas = inventory.constraints.min_replicas;

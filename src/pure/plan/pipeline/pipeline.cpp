@@ -68,6 +68,9 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
 
     const TickStages stages{facts, recommended, stabilized, held, allocated, decided};
     explain(stages, scheduled, in, plans, result);
+    for (const Role role : roles_) {
+        if (const std::optional<Hold>& wait = on_nodes[role].wait) result.holds.push_back(*wait);
+    }
     result.batch = grant_leases(stages, bounded);
     learn(stages, scheduled, result.measured);
     return result;

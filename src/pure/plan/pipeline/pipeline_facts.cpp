@@ -8,7 +8,7 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double min_step_share = 0.85;  // of a measuring interval; a tick this early is jitter
-constexpr int max_replaced = 8;  // or as many as are ready; more unavailable replicas point to a full cluster
+constexpr int max_replaced = 8;  // or as many as are ready; more overdue replicas point to a full cluster
 constexpr double max_startup_s = 3600.0;  // no forecast reaches further
 
 Needs needs_of_load(const Demand& demand, const Capacity& capacity, const RoleTick& tick) {
@@ -157,10 +157,9 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     const Restraint& restraint = in.restraint[role];
     tick.disrupted = std::min(restraint.disrupted, tick.ready);
     // A replacement for a replica that cannot start would meet the same obstacle.
-    const Replicas missing = restraint.lost + restraint.overdue - restraint.blocked;
-    tick.unavailable =
-        std::min({missing + tick.stuck + tick.disrupted, std::max(tick.ready, Replicas{max_replaced}),
-                  tick.expected.value_or(listed)});
+    const Replicas replaced = std::min(restraint.overdue - restraint.blocked + tick.stuck + tick.disrupted,
+                                       std::max(tick.ready, Replicas{max_replaced}));
+    tick.unavailable = std::min(restraint.lost + replaced, tick.expected.value_or(listed));
     tick.counted_replicas = tick.expected.value_or(listed) - tick.unavailable;
     tick.ranks = s.ranks;
     tick.tuning = s.tuner.tuning();

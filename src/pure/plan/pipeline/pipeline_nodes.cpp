@@ -33,7 +33,8 @@ PerRole<OnNodes> Pipeline::follow_nodes(const PerRole<Facts>& facts, const PerRo
                                 .most = most,
                                 .is_held = own.tick.restraint.shrink_blocked || own.demand.unheard_since,
                                 .misses = own.breach || own.demand.overloaded || own.growth.symptom,
-                                .at_once = safe[role].change ? decided : Replicas{1}};
+                                .at_once = safe[role].change ? decided : Replicas{1},
+                                .role = role};
         const OnNodes out = state(role).spare.run(choice, in.nodes[role], in.now);
         if (out.changed && out.changed->replicas > decided) use(role, out.changed->replicas - decided);
         return out;

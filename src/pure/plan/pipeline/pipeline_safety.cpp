@@ -56,7 +56,8 @@ Limited Pipeline::bound_growth(Limited limited, std::optional<Replicas> schedule
         const bool for_batch = std::max(facts.deadline.replicas, facts.deadline.prepaid) > Replicas{0};
         const Replicas ready =
             for_batch ? std::min(tick.ready, facts.needed.value_or(tick.ready)) : tick.ready;
-        role.bound.observe(tick.now, need, ready, recent.tokens_per_s[tick.role]);
+        role.bound.observe(tick.now, need, ready, recent.tokens_per_s[tick.role],
+                           tick.fleet.backlogged > 0 || tick.unserved);
     }
     const std::optional<Replicas> bound = role.bound.most();
     if (!bound) return limited;

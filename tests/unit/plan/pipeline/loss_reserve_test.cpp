@@ -51,6 +51,19 @@ TEST_CASE_FIXTURE(TenReplicas, "loss reserve: losses that make no request miss g
     CHECK(share() == 0.0);
 }
 
+TEST_CASE_FIXTURE(TenReplicas, "loss reserve: outages that no reserve would survive get none") {
+    for (const std::int64_t lost : {10, 9}) {
+        lose(3, lost, hour, 1.0);
+        CHECK(share() == 0.0);
+    }
+}
+
+TEST_CASE_FIXTURE(TenReplicas, "loss reserve: a single replica that keeps being lost gets one") {
+    wanted = 1;
+    lose(3, 1, hour, 1.0);
+    CHECK(share() > 0.0);
+}
+
 TEST_CASE_FIXTURE(TenReplicas, "loss reserve: the steps of rolling updates are no losses") {
     updates = true;
     lose(20, 1, 400.0);
@@ -81,7 +94,7 @@ TEST_CASE_FIXTURE(TenReplicas, "loss reserve: scale-downs and starts are no loss
 
 TEST_CASE_FIXTURE(TenReplicas,
                   "loss reserve: it at most doubles the fleet, and a forgotten period takes it along") {
-    lose(20, 10, hour / 2, 1.0);
+    lose(20, 7, hour / 2, 1.0);
     CHECK(share() == 0.5);
     record.forget(at_seconds(0.0), at_seconds(now));
     CHECK(share() == 0.0);

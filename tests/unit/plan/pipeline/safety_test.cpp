@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "plan/pipeline/decide/safety.hpp"
+#include "plan/pipeline/demand/last_load.hpp"
 
 namespace dynaplan::plan::testing::safety_test {
 namespace {
@@ -71,6 +72,33 @@ TEST_CASE("safety: growth is bounded by the highest need of 30 hours") {
     CHECK(bound.most() == Replicas{43});
     bound.observe(at_seconds(31.0 * 3600.0), 5.0, Replicas{5}, 500.0);
     CHECK(bound.most() == Replicas{13});
+}
+
+TEST_CASE("safety: a need that rises with each step counts only if more is served, or nothing has queued") {
+    // Any batch passes for the limit, so the need is always a little more than there is.
+    const auto bound_after_steps = [](int queued_steps, const auto& served) {
+        GrowthBound bound;
+        Replicas ready{6};
+        for (int step = 0; step < 12; ++step) {
+            const double need = 1.2 * static_cast<double>(ready.count());
+            bound.observe(at_seconds(120.0 * step), need, ready, served(ready.count()), step < queued_steps);
+            ready = std::min(bound.most().value_or(ready), Replicas{std::llround(1.2 * need)});
+        }
+        return bound.most().value_or(ready).count();
+    };
+    const auto same = [](std::int64_t) { return 600.0; };
+    CHECK(bound_after_steps(12, same) == 17);
+    CHECK(bound_after_steps(4, same) == 17);
+    CHECK(bound_after_steps(0, same) > 100);
+    CHECK(bound_after_steps(12, [](std::int64_t ready) { return 100.0 * static_cast<double>(ready); }) > 100);
+}
+
+TEST_CASE("safety: a higher price does not make the replicas of a role seem lost") {
+    pipeline::LastLoad last;
+    last.measure(at_seconds(0.0), 19.0, 19.0, 57.0);
+    last.scale(3.0);
+    CHECK_FALSE(last.lost_most(at_seconds(5.0), 19.0));
+    CHECK(last.lost_most(at_seconds(5.0), 9.0));
 }
 
 TEST_CASE("safety: beyond the bound, each step must have raised the work served") {

@@ -34,6 +34,7 @@ TEST_CASE("spare stage: an order waits for GPUs for at most 3 minutes") {
     };
     CHECK(at(10.0).changed.value().replicas == Replicas{3});
     CHECK(at(180.0).changed.value().reason == Reason::awaiting_gpus);
+    CHECK(at(180.0).wait.value().deadline == at_seconds(190.0));
     CHECK(at(185.0).ask.wanted == Replicas{5});
     CHECK_FALSE(at(191.0).changed);
 }

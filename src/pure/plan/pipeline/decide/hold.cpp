@@ -97,6 +97,11 @@ Held hold(StageResult in, bool ready_suffice, std::optional<Replicas> without_sp
     const std::optional<Hold> missing = missing_data(facts.demand, facts.tick, config);
     Held held = held_count(in, ready_suffice, without_spare, missing, facts, config);
     held.missing_data = missing;
+    // Replicas that serve unheard lower the load of the others, which then seem to suffice.
+    const RoleTick& tick = facts.tick;
+    const bool in_doubt = facts.demand.doubt.late > 0.0 && facts.load_needs.forecast > tick.ready;
+    if (in_doubt && held.result.replicas < tick.desired())
+        held.result = {tick.desired(), Reason::engines_missing};
     return held;
 }
 

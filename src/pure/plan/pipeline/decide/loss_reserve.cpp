@@ -17,6 +17,7 @@ constexpr double slowest_starts = 3.0;  // startup times; a replica that is gone
 constexpr double least_wait_s = 600.0;
 constexpr double harmless_s = 60.0;      // the prior for the misses during a loss
 constexpr double most_lost_share = 0.5;  // the reserve then doubles the fleet
+constexpr double outage_share = 0.75;    // too little of any reserve would survive a larger loss
 constexpr double share_step = 1.0 / 64.0;
 constexpr double quiet_gaps = 8.0;         // times the median gap; 1 in 250 random gaps is longer
 constexpr double unseen_factor = 2.0;      // on the largest loss so far
@@ -49,6 +50,8 @@ void LossRecord::observe(const RoleTick& tick, double missed, bool reserved) {
         Loss& loss = losses_.back();
         loss.share = std::max(
             loss.share, ratio(static_cast<double>(missing_.count()), static_cast<double>(had_.count())));
+        // A single replica may have lost just its node.
+        loss.is_outage = loss.is_outage || (had_ > Replicas{1} && loss.share > outage_share);
     }
     if (losses_.size() > most_losses) since_ = losses_[1].at;
     std::erase_if(losses_, [&](const Loss& loss) { return loss.at < *since_ || loss.at > now_; });
@@ -61,8 +64,9 @@ void LossRecord::forget(TimePoint from, TimePoint until) {
 // Behind a reserve, the evidence fades, so the role finds out again whether it needs one.
 double LossRecord::harm() const { return missed_s_ / (bare_s_ + harmless_s); }
 
+// Outages alone ask for no reserve. Among smaller losses, they are the largest of their kind.
 bool LossRecord::losses_go_on() const {
-    if (losses_.size() < 2) return false;
+    if (std::ranges::count(losses_, false, &Loss::is_outage) < 2) return false;
     std::vector<double> gaps;
     for (std::size_t i = 1; i < losses_.size(); ++i)
         gaps.push_back((losses_[i].at - losses_[i - 1].at).count());

@@ -33,9 +33,11 @@ private:
         double share = 0.0;    // of the replicas that were missing, with those of earlier losses
         double seconds = 0.0;  // until they were replaced, or until the next loss
         bool reserved = false;
+        bool is_outage = false;
         template <class Archive>
         void archive(Archive& a) {
             a(at, share, seconds, reserved);
+            a.added(is_outage);
         }
     };
     [[nodiscard]] double harm() const;  // the share of the requests that miss during a loss

@@ -68,9 +68,22 @@ std::optional<SafetyLimit> keep_serving(std::span<Workload> workloads, double lo
     return std::nullopt;
 }
 
+// Behind a bottleneck that all replicas share, more replicas only have smaller batches beside the same queue,
+// which passes for a higher need. The doubt outlasts the queue, as the limits do that were learned meanwhile.
+double GrowthBound::believed(double need, const ServedWork& now, bool queued) {
+    const ServedWork before = believed_.value_or(now);
+    const bool grew_in_vain = now.ready > before.ready && now.work <= served_more_factor * before.work &&
+                              now.at - before.at <= load_memory;
+    doubted_ = grew_in_vain && (queued || doubted_);
+    if (doubted_) return std::min(need, static_cast<double>(before.ready.count()));
+    believed_ = now;
+    return need;
+}
+
 // Each proof must last, and exceed the work of the last one, so a load that only comes and goes proves one
 // step at most.
-void GrowthBound::observe(TimePoint now, double need, Replicas ready, double served) {
+void GrowthBound::observe(TimePoint now, double need, Replicas ready, double served, bool queued) {
+    need = believed(need, {now, ready, served}, queued);
     bounds_.add(now,
                 Replicas{static_cast<std::int64_t>(growth_factor * std::min(need, most_replicas))} + few);
     bounds_.forget_before(now - load_memory);

@@ -52,21 +52,25 @@ class GrowthBound {
 public:
     // `need` is in replicas, for the measured load, with queued and rejected requests, and without any
     // learned limit. `served` is the work of about the last minute, in any unit.
-    void observe(TimePoint now, double need, Replicas ready, double served);
+    void observe(TimePoint now, double need, Replicas ready, double served, bool queued = false);
     // Empty until a load has been measured.
     [[nodiscard]] std::optional<Replicas> most() const;
 
     template <class Archive>
     void archive(Archive& a) {
         a(bounds_, before_, proved_);
-        a.added(higher_since_);
+        a.added(higher_since_, believed_, doubted_);
     }
 
 private:
+    [[nodiscard]] double believed(double need, const ServedWork& now, bool queued);
+
     RecentPeak bounds_;
     std::optional<ServedWork> before_;  // the role came close to the bound
     std::optional<ServedWork> proved_;  // it served more with these replicas
     std::optional<TimePoint> higher_since_;
+    std::optional<ServedWork> believed_;  // when the need was last believed
+    bool doubted_ = false;                // the role has grown beside a queue since, and serves no more
 };
 
 }  // namespace dynaplan::plan::pipeline

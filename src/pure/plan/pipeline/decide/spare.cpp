@@ -20,7 +20,10 @@ OnNodes SpareStage::run(const NodeChoice& choice, const NodeTerms& terms, TimePo
     OnNodes out{std::nullopt, {std::min(choice.needed, choice.decided), choice.decided}};
     if (kept > choice.decided) out.changed = {kept, Reason::spare_kept};
     const Seconds longest_wait = choice.misses ? Seconds{longest_own_wait_s} : longest_wait_for_gpus;
-    if (waits_since_ && now - *waits_since_ < longest_wait) out.changed = {room, Reason::awaiting_gpus};
+    if (waits_since_ && now - *waits_since_ < longest_wait) {
+        out.changed = {room, Reason::awaiting_gpus};
+        out.wait = {choice.role, Reason::awaiting_gpus, *waits_since_, *waits_since_ + longest_wait};
+    }
     if (terms.kept > Replicas{0}) out.ask.spare = std::max(kept, choice.decided) - out.ask.needed;
     if (out.ask.spare > Replicas{0}) {
         without_spare_ = out.ask.needed;

@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "core/effect.hpp"
 #include "core/event.hpp"
 #include "core/stages.hpp"
 
@@ -18,11 +19,13 @@ struct NodeChoice {
     bool is_held = false;  // nothing may go now, so `needed` does not show which replicas are spare
     bool misses = false;   // requests do, for lack of replicas
     Replicas at_once{};    // this many never wait
+    Role role{};
 };
 
 struct OnNodes {
     std::optional<StageResult> changed;  // if the plan has changed the count
     NodeAsk ask;
+    std::optional<Hold> wait{};  // of an order, for GPUs
 };
 
 class SpareStage {

@@ -194,6 +194,8 @@ void DemandStage::widen(Demand& d, const RoleTick& tick) const {
     d.doubt.understated = understated_;
     d.doubt.implied = d.load * (coverage_ - 1.0);
     d.doubt.unheard = std::max(d.doubt.implied, last);
+    d.doubt.late = d.load * ratio(static_cast<double>(tick.restraint.may_serve.count()),
+                                  static_cast<double>(tick.ready.count()));
     d.doubt.batch = {std::min(d.load, tick.batch_doubt.below), tick.batch_doubt.above};
     // The estimate may have drifted by its doubt within two windows, and a trend carries that on.
     const double rise = std::min(d.forecast - d.margin, trend(d.load, d.horizon.count(), tick)) - d.load;

@@ -24,10 +24,11 @@ struct LoadDoubt {
     double unheard = 0.0;      // that, or their last load if it was higher
     double filling = 0.0;      // that arriving requests imply, and that the batches do not show yet
     double understated = 0.0;  // if the engines have become faster, and their fixed cost is not known yet
+    double late = 0.0;         // if the replicas that seem not to have started work like the others
     BatchDoubt batch;
 
     [[nodiscard]] double likely() const { return unheard + filling + batch.below; }
-    [[nodiscard]] double most() const { return likely() + understated + batch.above; }
+    [[nodiscard]] double most() const { return likely() + understated + late + batch.above; }
 };
 
 // Loads are in engines.

@@ -33,7 +33,9 @@ void LastLoad::lower(double engines) {
 }
 
 void LastLoad::scale(double factor) {
-    for (double* own : {&older_.need, &older_.met, &newer_.need, &newer_.met, &latest_}) *own *= factor;
+    for (double* own : {&older_.need, &newer_.need, &latest_}) *own *= factor;
+    // A higher price does not add to the engines that the role had, which would then seem lost.
+    for (Peak* peak : {&older_, &newer_}) peak->met = std::min(peak->met, peak->need);
 }
 
 double LastLoad::need(TimePoint now) const {
