@@ -1,6 +1,7 @@
 """The guide on paying for fewer nodes, with the real scheduler and ReplicaSet controller."""
 
 import json
+import math
 import re
 import time
 
@@ -77,6 +78,7 @@ class WholeNodes(PeakCase):
     concurrent = False  # The planner counts all nodes of the cluster.
 
     def test_spare_replicas_and_the_paid_hours(self):
+        self.autoscaler.most = 2
         self.add_model("code", 1)
         self.annotate("code", max_replicas=1)
         self.add_model("chat", 2 * NODE_GPUS - 2)
@@ -85,13 +87,12 @@ class WholeNodes(PeakCase):
         self.start_planner()
         measured_at = time.time()
 
-        self.autoscaler.grows = False
         self.show_the_capacity()
         self.check_that_spare_replicas_stay()
         self.check_that_they_yield_to_a_model()
         self.check_that_they_yield_to_a_pending_pod()
         self.check_that_they_keep_no_node()
-        self.autoscaler.grows = True
+        self.autoscaler.most = math.inf
         self.check_a_peak(measured_at)
 
         self.assert_the_log_names_the_pods_that_went()
@@ -179,13 +180,13 @@ class SpareReplicasHarmNobody(PeakCase):
 
     def setUp(self) -> None:
         super().setUp()
+        self.autoscaler.most = 2
         self.add_model("code", 1)
         self.annotate("code", max_replicas=1)
         self.add_model("chat", 2 * NODE_GPUS - 2)
         self.install()
         self.pay_for_nodes()
         self.start_planner()
-        self.autoscaler.grows = False
         self.show_the_capacity()
         self.annotate("chat", min_replicas=9)
         self.wait_needed(chat=9, code=1)

@@ -96,7 +96,7 @@ class FakeNodeAutoscaler:
 
     def __init__(self, api: Api, pods):
         self.api, self.pods = api, pods
-        self.grows = True
+        self.most = math.inf  # nodes; a slow scheduler can make it add one too many
         self.numbers = itertools.count()
         self.used_at: dict[str, float] = {}
         self.closed = threading.Event()
@@ -117,7 +117,7 @@ class FakeNodeAutoscaler:
     def reconcile(self, pods: list[dict]) -> None:
         empty = self.used_at.keys() - map(node_of, pods)
         self.used_at |= dict.fromkeys(self.used_at.keys() - empty, time.monotonic())
-        if self.grows and not empty and any(map(is_unschedulable, pods)):
+        if len(self.used_at) < self.most and not empty and any(map(is_unschedulable, pods)):
             name = f"{self.api.namespace}-node-{next(self.numbers)}"
             create_node(self.api, name)
             self.used_at[name] = time.monotonic()
