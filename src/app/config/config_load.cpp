@@ -387,15 +387,17 @@ private:
         }
     }
 
-    // A budget that was set holds, also if nothing tells the GPUs of a replica. The default one then does
-    // not, because it would take replicas from a fleet whose operator has never asked for a limit.
+    // A budget holds, also if nothing tells the GPUs of a replica. The default value then does not, because
+    // it would take replicas from a fleet whose operator has never asked for a limit. Generated files repeat
+    // it.
     void count_unknown_gpus() {
         PlannerConfig& p = out_.config.planner;
         const bool is_virtual = out_.config.deployment.environment == DeployedBy::virtual_connector;
         if (!is_virtual || p.max_gpu_budget < 0 || scales_workloads(out_.config)) return;
         // A command that brings its own traffic also knows its fleet, and a shared budget needs the real
         // count.
-        const bool assumes = find("max_gpu_budget") != nullptr && !request_.traffic_source && !out_.share;
+        const bool assumes =
+            p.max_gpu_budget != PlannerConfig{}.max_gpu_budget && !request_.traffic_source && !out_.share;
         for (const Role role : roles_in(p.mode)) {
             if (knows_gpus(p, role)) continue;
             const char* effect = "the GPU budget is not enforced";
