@@ -394,8 +394,7 @@ private:
         PlannerConfig& p = out_.config.planner;
         const bool is_virtual = out_.config.deployment.environment == DeployedBy::virtual_connector;
         if (!is_virtual || p.max_gpu_budget < 0 || scales_workloads(out_.config)) return;
-        // A command that brings its own traffic also knows its fleet, and a shared budget needs the real
-        // count.
+        // A command with its own traffic knows its fleet, and a shared budget needs the real count.
         const bool assumes =
             p.max_gpu_budget != PlannerConfig{}.max_gpu_budget && !request_.traffic_source && !out_.share;
         for (const Role role : roles_in(p.mode)) {

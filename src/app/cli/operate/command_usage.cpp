@@ -190,7 +190,7 @@ void add_bill_rows(const ordered_json& bill, ordered_json like, const auto& add)
         for (const char* key : {"from", "gpu_hours", "cost"}) {
             if (line.contains(key)) like[key] = line.at(key);
         }
-        add(ordered_json{{"name", (model.empty() ? "(" : model + " (") + use + ')'},
+        add(ordered_json{{"name", (model.empty() ? "(" : model + " (").append(use).append(")")},
                          {"namespace", line.value("namespace", "")}},
             like);
     }

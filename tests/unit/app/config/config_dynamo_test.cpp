@@ -102,10 +102,11 @@ TEST_CASE("dynamo: under a budget that was set, a replica of unknown size counts
     const auto gpus = [](const std::string& fields) {
         return load_fields(fields).config.planner.decode_engine_num_gpu;
     };
-    CHECK(gpus(R"("max_gpu_budget": 8)") == 1);
+    CHECK(gpus(R"("max_gpu_budget": 6)") == 1);
+    CHECK_FALSE(gpus(R"("max_gpu_budget": 8)"));  // generated files repeat the default
     CHECK(gpus(R"("max_gpu_budget": 8, "decode_engine_num_gpu": 4)") == 4);
     for (const char* fields :
-         {"", R"("max_gpu_budget": -1)", R"("max_gpu_budget": 8, "environment": "kubernetes")"})
+         {"", R"("max_gpu_budget": -1)", R"("max_gpu_budget": 6, "environment": "kubernetes")"})
         CHECK_FALSE(gpus(fields));
     CHECK_FALSE(load_fields(R"("mode": "agg", "max_gpu_budget": 2, "min_endpoint": 3)").ok());
 }
