@@ -1,10 +1,12 @@
 #include "app/serve/model_reader.hpp"
 
 #include <cerrno>
+#include <future>
 #include <utility>
 
 #include <spdlog/spdlog.h>
 #include <boost/asio/post.hpp>
+#include <boost/asio/use_future.hpp>
 
 #include "app/input/files.hpp"
 #include "app/models/stored_models.hpp"
@@ -90,6 +92,14 @@ void ModelReader::keep_file() {
     boost::asio::post(thread_, [this] {
         if (copy_) copy_->keep();
     });
+}
+
+void ModelReader::finish(std::chrono::steady_clock::time_point until) {
+    for (boost::asio::thread_pool* thread : {&records_thread_, &thread_}) {
+        if (boost::asio::post(*thread, boost::asio::use_future).wait_until(until) !=
+            std::future_status::ready)
+            spdlog::warn("the list of models: the last write timed out");
+    }
 }
 
 }  // namespace dynaplan::app

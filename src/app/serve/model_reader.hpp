@@ -5,6 +5,7 @@
 // written on a third, so that no read waits for them.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -36,6 +37,8 @@ public:
     void retry_writes();
     // The file is in force as it was last read.
     void keep_file();
+    // Before the program ends: waits for the writes that have been asked for.
+    void finish(std::chrono::steady_clock::time_point until);
 
 private:
     struct StoredFile {

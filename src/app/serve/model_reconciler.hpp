@@ -55,6 +55,7 @@ public:
     // Also undoes the changes that were made over HTTP.
     void reload_all();
     void quiet();
+    void finish(std::chrono::steady_clock::time_point until) { reader_.finish(until); }
 
 private:
     // No namespace has this name.

@@ -143,6 +143,7 @@ public:
         for (const auto& deployment : deployments_) deployment->finish_ledger(end_by_);
         for (const auto& deployment : deployments_) deployment->finish_report(end_by_);
         nodes_.finish(end_by_);
+        reconciler_->finish(end_by_);
         if (budget_) budget_->finish();
         spdlog::info("stopped");
     }
