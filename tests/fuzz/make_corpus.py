@@ -384,6 +384,9 @@ other{quantile="0.5"} NaN
     put("async_page", "other", b"go_goroutines 12\n")
     put("async_page", "negative", b"llm_d_async_async_inflight_requests -1\nllm_d_async_async_queue_depth NaN\n")
     put("async_page", "cut", b'llm_d_async_async_inflight_requests{pool_name="ch')
+    put("scheduler_input", "failure", rb'{"reason":"the quota\nallows 2","decode":2,"prefill":null}')
+    put("scheduler_input", "inventory", b'{"decode":{"ready":3,"expected":4,"rolling":true,"gpus_per_replica":2}}')
+    put("scheduler_input", "wrong", b'{"reason":1,"decode":-1,"encode":{"ready":1e99}}')
     put("batch_report", "prepaid", b'{"dispatcher":"a","in_flight":1,"prepaid":true}')
     put("batch_report", "huge", b'{"dispatcher":"a","in_flight":9007199254740992,"isl":1e308,"osl":0}')
     put("batch_report", "all", b'{"dispatcher":"nightly","in_flight":12,"isl":2000.5,"cached_isl":9,"osl":500,"backlog":1000000000000,'

@@ -24,6 +24,7 @@ fuzz_targets = {
   'history': files('history_target.cpp'),
   'prometheus': files('prometheus_target.cpp'),
   'lease': files('lease_target.cpp'),
+  'scheduler_input': files('scheduler_input_target.cpp'),
   'ledger': files('ledger_target.cpp'),
   'load_history': [],  # in the file of the ledger
   'decision_history': [],  # likewise
@@ -50,8 +51,8 @@ foreach target, sources : fuzz_targets
 endforeach
 # The parsers of the edge are compiled in, so that the sanitized build of src/pure needs no network code.
 fuzz_target_units = custom_target(command: unify, output: units.format('fuzz_targets').split(),
-  input: [fuzz_src, connector_lease_src, net_credential_src, net_proxy_src])
-fuzz_uses = [core_dep, wire_tools_dep, wire_dep, cluster_dep, engines_dep, plan_dep, profile_dep, estimate_dep, app_models_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep]
+  input: [fuzz_src, connector_lease_src, net_credential_src, net_proxy_src, runtime_input_src])
+fuzz_uses = [core_dep, wire_tools_dep, wire_dep, cluster_dep, engines_dep, plan_dep, profile_dep, estimate_dep, app_models_dep, port_dep, openssl_dep, msgpack_dep, json_dep, simdjson_dep, zlib_dep, fmt_dep]
 fuzz_lib = static_library('fuzz_targets', fuzz_target_units, include_directories: fuzz_inc, dependencies: fuzz_uses)
 fuzz_test = executable('fuzz_test', 'corpus_test.cpp', 'generator.cpp', include_directories: fuzz_inc, link_with: fuzz_lib,
   dependencies: [fuzz_uses, test_dep])

@@ -92,6 +92,8 @@ std::string try_exec_credential(std::string_view bytes);
 std::string try_annotations(std::string_view bytes);
 // The file of the models that have run.
 std::string try_stored_models(std::string_view bytes);
+// The body of a scheduler's inventory, or of its report that a decision has failed.
+std::string try_scheduler_input(std::string_view bytes);
 // The value of HTTP_PROXY or NO_PROXY.
 std::string try_proxy(std::string_view text);
 
@@ -99,7 +101,7 @@ struct Target {
     std::string_view name;  // also of its folder in the corpus
     std::string (*run)(std::string_view bytes);
 };
-inline constexpr std::array<Target, 41> targets{{{"fpm", try_fpm},
+inline constexpr std::array<Target, 42> targets{{{"fpm", try_fpm},
                                                  {"fpm_json", try_fpm_json},
                                                  {"trace", try_trace},
                                                  {"request_trace", try_request_trace},
@@ -123,6 +125,7 @@ inline constexpr std::array<Target, 41> targets{{{"fpm", try_fpm},
                                                  {"history", try_history},
                                                  {"prometheus", try_prometheus},
                                                  {"lease", try_lease},
+                                                 {"scheduler_input", try_scheduler_input},
                                                  {"ledger", try_ledger},
                                                  {"load_history", try_load_history},
                                                  {"decision_history", try_decision_history},

@@ -1,5 +1,6 @@
+runtime_input_src = files('api/api_input.cpp')
 runtime_units = custom_target(command: unify, output: units.format('runtime').split(),
-  input: files('api/api.cpp', 'api/api_input.cpp', 'api/control.cpp', 'api/control_updates.cpp', 'api/scale_api.cpp', 'api/schedules.cpp',
+  input: runtime_input_src + files('api/api.cpp', 'api/control.cpp', 'api/control_updates.cpp', 'api/scale_api.cpp', 'api/schedules.cpp',
     'api/outcomes_json.cpp', 'api/pauses.cpp', 'api/state_feed.cpp', 'api/state_json.cpp', 'api/lease_route.cpp', 'api/targets_json.cpp',
     'breach_onset.cpp', 'decision_json.cpp', 'condition_watch.cpp', 'fleet_driver.cpp', 'news.cpp', 'scale_requests.cpp',
     'service.cpp', 'shared_budget.cpp', 'tick_values.cpp', 'drain_tracker.cpp', 'removals.cpp', 'trial_log.cpp',
