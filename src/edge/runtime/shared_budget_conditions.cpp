@@ -150,6 +150,11 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
     using explain::ConditionType;
     const Seat& seat = seats_[member];
     const budget::Grants grants = arbiter_.parts(static_cast<std::int64_t>(member));
+    const Service* service = seat.member.service;
+    // The arbiter ranks the replacement of a lost replica below any load, but it is no reserve.
+    const bool replaces = service != nullptr && std::ranges::any_of(all_roles, [service](Role role) {
+                              return service->planner().needs()[role].replacements > Replicas{0};
+                          });
     for (std::size_t k = 0; k < std::min(grants.size(), seat.parts.size()); ++k) {
         const budget::Ask& own = seat.parts[k].real_ask;
         // A grant also has a share of the GPUs that nobody asks for.
@@ -158,8 +163,8 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
         budget::Ask unbounded = own;
         unbounded.most.reset();
         const Gpus wanted = budget::wanted_of(unbounded);
-        explain::Condition found{limit < budget::present_of(unbounded) ? ConditionType::gpu_budget
-                                                                       : ConditionType::gpu_reserve};
+        const bool is_needed = replaces || limit < budget::present_of(unbounded);
+        explain::Condition found{is_needed ? ConditionType::gpu_budget : ConditionType::gpu_reserve};
         found.subject = own.part;
         const std::string start = fmt::format("{}Limited to {} of the {} that it wants by ", who,
                                               limit.count(), pluralized(wanted.count(), "GPU"));
@@ -176,7 +181,6 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
             found.remedy = "Raise that.";
         } else if (const Gpus minimum = budget::minimum_of(own); limit < minimum) {
             found.type = ConditionType::gpu_budget;
-            const Service* service = seat.member.service;
             const char* what = service != nullptr && (service->pinned.prefill || service->pinned.decode)
                                    ? "pinned count"
                                    : "minimum";

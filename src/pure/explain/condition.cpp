@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "core/printable.hpp"
@@ -66,6 +67,11 @@ Severity harm_in(const Conditions& conditions) {
     return harm;
 }
 
+bool is_operators_limit(ConditionType type) {
+    using enum ConditionType;
+    return type == paused || type == gpu_budget || type == power_budget || type == maximum_reached;
+}
+
 }  // namespace
 
 std::string_view to_string(Severity severity) {
@@ -87,6 +93,13 @@ Condition remark(std::string text, ConditionType type) {
     return condition;
 }
 
+const Condition* find_lost_node(const Conditions& conditions) {
+    const auto found = std::ranges::find_if(conditions, [](const Condition& one) {
+        return one.type == ConditionType::pod_fails && one.subject == lost_node;
+    });
+    return found == conditions.end() ? nullptr : &*found;
+}
+
 Conditions ranked(Conditions conditions) {
     const Severity harm = harm_in(conditions);
     const bool is_silent =
@@ -99,8 +112,16 @@ Conditions ranked(Conditions conditions) {
         one.message = printable_prose(std::move(one.message), Condition::longest_message);
         one.remedy = printable_prose(std::move(one.remedy), Condition::longest_message);
     }
-    std::ranges::stable_sort(conditions, {}, [](const Condition& one) {
-        return std::pair{one.severity, one.type};
+    // A limit that keeps a lost pod from being replaced comes before that pod.
+    const Condition* lost = find_lost_node(conditions);
+    const auto blocks = [is_lost = lost != nullptr](const Condition& one) {
+        return is_lost && is_operators_limit(one.type);
+    };
+    for (Condition& one : conditions) {
+        if (lost != nullptr && blocks(one)) one.severity = std::min(one.severity, lost->severity);
+    }
+    std::ranges::stable_sort(conditions, {}, [&blocks](const Condition& one) {
+        return std::tuple{one.severity, blocks(one) ? ConditionType::pod_fails : one.type, !blocks(one)};
     });
     std::set<std::string> seen;
     Conditions distinct;

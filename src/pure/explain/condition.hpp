@@ -92,6 +92,10 @@ using Conditions = std::vector<Condition>;
 // For a text from another part of the program, which is the same while the condition lasts.
 [[nodiscard]] Condition remark(std::string text, ConditionType = ConditionType::remark);
 
+// Of the subject `lost_node`: pods that count against the limits, and that only further replicas make up for.
+inline constexpr const char* lost_node = "node";
+[[nodiscard]] const Condition* find_lost_node(const Conditions&);
+
 // Puts the worst first, drops repetitions, and makes the texts printable and bounded.
 [[nodiscard]] Conditions ranked(Conditions);
 // Of a ranked list, the one that takes the place of the explanation of the count. Null for a healthy model.

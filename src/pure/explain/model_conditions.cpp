@@ -110,8 +110,9 @@ std::optional<Condition> hold_condition(const ModelFacts& facts, const Hold& hol
                 "Limited to " + pluralized(facts.config.max_gpu_budget, "GPU") + " by max_gpu_budget.",
                 "Raise it."};
         case Reason::maximum_applied: {
-            // While replicas below it do not serve, a higher maximum would not help.
-            if (facts.is_pinned || why.ready < why.expected) return std::nullopt;
+            // While replicas below it do not start, a higher maximum would not help.
+            if (facts.is_pinned || (why.ready < why.expected && find_lost_node(facts.found) == nullptr))
+                return std::nullopt;
             const auto& range = why.stages ? why.stages->schedule_maximum : std::nullopt;
             if (range && range->replicas <= why.expected.value_or(why.ready))
                 return Condition{Type::maximum_reached,
@@ -200,7 +201,10 @@ Conditions role_conditions(const ModelFacts& facts, Role role, const RoleWhy& wh
              "", "nodes"});
     std::vector<Hold> holds = facts.holds;
     // A tick that keeps the count for a queue names that, although the maximum is what binds.
-    if (why.stages && why.maximum && why.ready >= why.maximum && why.stages->recommend.replicas > why.maximum)
+    const Replicas counted =
+        find_lost_node(facts.found) != nullptr ? why.expected.value_or(why.ready) : why.ready;
+    if (why.stages && why.maximum && counted >= why.maximum &&
+        why.stages->recommend.replicas > std::min(why.ready, *why.maximum))
         holds.push_back({role, Reason::maximum_applied, facts.now, {}});
     for (const Hold& hold : holds) {
         if (auto found = hold.role == role ? hold_condition(facts, hold, why) : std::nullopt) {

@@ -94,7 +94,7 @@ Conditions PodWaits::conditions(std::span<const wire::Pod> pods, TimePoint now, 
                        pluralized(lost.count, "pod") + (lost.count == 1 ? " is" : " are") +
                            " on a node that is not ready (pod " + lost.oldest->name + ", node " +
                            lost.oldest->node + ").",
-                       "Repair or delete the node.", "node"});
+                       "Repair or delete the node.", lost_node});
         out.back().since = lost.since;
     }
     if (stopped.count > 0) {

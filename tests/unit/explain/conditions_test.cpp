@@ -271,6 +271,20 @@ TEST_CASE("conditions: a pod that has served, or has lost its node, does not sta
     }
 }
 
+TEST_CASE("conditions: a limit comes before a lost pod that it keeps from being replaced") {
+    const auto first = [](ConditionType limit, const char* subject) {
+        return ranked({{ConditionType::pod_fails, "A pod fails.", "", subject}, {limit, "Limited."}})
+            .front()
+            .type;
+    };
+    for (const ConditionType limit :
+         {ConditionType::paused, ConditionType::gpu_budget, ConditionType::maximum_reached}) {
+        CHECK(first(limit, lost_node) == limit);
+        CHECK(first(limit, "stopped") == ConditionType::pod_fails);
+    }
+    CHECK(first(ConditionType::gpu_reserve, lost_node) == ConditionType::pod_fails);
+}
+
 TEST_CASE("conditions: a failed pod is a cause only if the kubelet gives a reason, and only for a while") {
     const auto failed = [](const std::string& status) {
         return wire::parse_failed_pod(
