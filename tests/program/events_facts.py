@@ -24,6 +24,7 @@ class Model:
     cut_off: int = 0  # how many events keep the planner from seeing or changing it
     strained: bool = False  # it has lacked replicas or had a slow one, so it can have a backlog
     serving: int = 0
+    cordoned: int = 0  # those of them that a drain is about to evict
     on_order: int = 0  # replicas that the planner has asked for, and that have yet to serve
     stopping: int = 0  # pods in their grace period
     stuck: tuple[str, ...] = ()  # pods that are terminating beyond it

@@ -135,10 +135,13 @@ class Properties:
 def compare(findings: Findings, whole: Look, plain: Look, seconds: float) -> None:
     """The same events, with and without kubernetes.whole_nodes.
 
-    If loads compete for GPUs, either can win. So a lack does not count while another strained model is better off."""
+    If loads compete for GPUs, either can win. So a lack does not count while another strained model is better off,
+    or one that has moved the replicas that it needs off a cordoned node."""
     rule = "nothing is worse off with whole_nodes"
     both = {name: (model, plain.models[name]) for name, model in whole.models.items() if name in plain.models}
     winners = {name for name, (ours, theirs) in both.items() if ours.strained and ours.serving - ours.spare > theirs.serving}
+    winners |= {name for name, (ours, theirs) in both.items()
+                if theirs.serving - theirs.cordoned < min(ours.serving - ours.cordoned, ours.needed) and theirs.cordoned}
     winners |= plain.pending - whole.pending
     worse = {name: f"{describe(ours)} Without whole_nodes, {theirs.serving} serve."
              for name, (ours, theirs) in both.items() if ours.short and not theirs.short and not ours.fixed}

@@ -159,6 +159,8 @@ class ClusterStage(Stage):
         pods, dead_nodes = self.pods_of(model), self.cluster.dead_nodes()
         living = [pod for pod in pods if not is_terminating(pod)]
         model.count, model.serving = self.workloads[model.name].replicas, sum(map(is_ready, living))
+        cordoned = {node["metadata"]["name"] for node in self.cluster.objects("Node") if node.get("spec", {}).get("unschedulable")}
+        model.cordoned = sum(is_ready(pod) and node_of(pod) in cordoned for pod in living)
         model.on_order = max(0, model.count - model.serving - sum(node_of(pod) in dead_nodes for pod in living))
         model.stuck = tuple(pod["metadata"]["name"] for pod in pods if is_overdue(pod))
         model.stopping = len(pods) - len(living) - len(model.stuck)
