@@ -88,7 +88,7 @@ test('models_seeded_test, many seeds', find_program('python3'), suite: ['long', 
 # a dead node's terminating pods (64), another team's pod that never ends (66), and a quota that spare replicas fill (100).
 # It runs alone: one process plays all engines, and never catches up once their scrapes time out.
 test('events_seeded_test', find_program('python3'), suite: 'program', timeout: 900, depends: dynaplan, env: models_env, is_parallel: false,
-  args: [files('program/events_seeded_test.py'), dynaplan, '--seeds', '0,1,2,27,39,64,66,100'])
+  args: [files('program/events_seeded_test.py'), dynaplan, '--seeds', '2,27,39,53,64,66,100,169'])
 test('events_seeded_test, many seeds', find_program('python3'), suite: ['long', 'long-models'], timeout: 3600, depends: dynaplan, env: models_env,
   args: [files('program/events_seeded_test.py'), dynaplan, '--seeds', get_option('b_sanitize') == 'none' ? '0-299' : '3-18'])
 test('models_engines_test', find_program('python3'), suite: 'program', timeout: 600, depends: dynaplan, env: models_env,

@@ -100,8 +100,11 @@ Held hold(StageResult in, bool ready_suffice, std::optional<Replicas> without_sp
     // Replicas that serve unheard lower the load of the others, which then seem to suffice.
     const RoleTick& tick = facts.tick;
     const bool in_doubt = facts.demand.doubt.late > 0.0 && facts.load_needs.forecast > tick.ready;
-    if (in_doubt && held.result.replicas < tick.desired())
+    if (in_doubt && held.result.replicas < tick.desired()) {
         held.result = {tick.desired(), Reason::engines_missing};
+        held.missing_data = missing.value_or(
+            Hold{tick.role, Reason::engines_missing, tick.restraint.since.value_or(tick.now), std::nullopt});
+    }
     return held;
 }
 

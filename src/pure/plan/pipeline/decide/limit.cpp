@@ -7,7 +7,7 @@ namespace {
 constexpr int step_factor = 3;  // the default limit of one decision, as a factor on the size of a role
 
 // A minimum of 0 means 1 while requests arrive, and while nothing could wake the role. Disrupted replicas
-// come on top. So do lost ones while none is ready, because no load can be measured to ask for them.
+// come on top. So do lost ones, because the load may be too low or too unknown to ask for them.
 Replicas minimum_of(Replicas count, std::optional<bool> can_wake, const Facts& facts,
                     const PlannerConfig& config) {
     const RoleTick& tick = facts.tick;
@@ -20,9 +20,8 @@ Replicas minimum_of(Replicas count, std::optional<bool> can_wake, const Facts& f
     if (!runs) return least;
     // A larger role has a last load to ask for, and its lost replicas must not hold a budget.
     const Replicas lost = tick.restraint.lost;
-    const bool all_lost = tick.ready == Replicas{0} && lost > Replicas{0} && lost <= least;
-    return std::max(
-        {least + tick.disrupted, tick.restraint.min_available, all_lost ? lost + Replicas{1} : least});
+    const Replicas replaced = lost <= least ? lost : Replicas{0};
+    return std::max(least + tick.disrupted + replaced, tick.restraint.min_available);
 }
 
 }  // namespace

@@ -144,9 +144,11 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     by_rate = std::min(by_rate, without_spare.value_or(by_rate));  // spare replicas have had their time
     // A step into loads that no replica has carried gets a minute to show how they do.
     const Replicas tried = tick.replicas_for(demand.load / (capacity.carried + untried_load));
-    if (demand.measured && tried > std::max(by_rate, out.replicas))
+    Replicas unpaced = out.replicas;
+    if (demand.measured && tried > std::max(by_rate, out.replicas)) {
         by_rate = from > tick.counted_replicas ? tick.counted_replicas : std::min(tried, from - Replicas{1});
-    const Replicas unpaced = out.replicas;
+        unpaced = std::max(unpaced, by_rate);  // these yield to nobody, so they are not spare
+    }
     if (tick.ready >= tick.counted_replicas) keep(by_rate, Reason::step_capped);
     if (out.reason == Reason::scale_down_refused_consolidation && out.replicas > in.replicas)
         return {out, window, std::nullopt, enough};

@@ -20,7 +20,7 @@ struct Stabilized {
     std::optional<TimePoint> scale_down_at{};  // when the next one is allowed, if the load stays as it is
     // If this stage refuses a scale-down: the count that would do without queues and breaches.
     std::optional<Replicas> enough{};
-    std::optional<Replicas> unpaced{};  // the lower count that only the rate and the untried step prevent
+    std::optional<Replicas> unpaced{};  // the lower count that only the rate prevents
 };
 
 class StabilizeStage {
