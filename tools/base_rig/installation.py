@@ -27,7 +27,7 @@ class Installation:
         return self.prefix.name.split("-")[1]
 
     def is_before(self, major: int, minor: int) -> bool:
-        return [int(part) for part in self.version.split(".")] < [major, minor]
+        return [int(part) for part in self.version.split(".")[:2]] < [major, minor]
 
 
 def install(product: str, version: str | None = None) -> Installation:

@@ -22,11 +22,13 @@ from rig_checks import Suite, main  # noqa: E402
 SLOW = {name: check for module in (scaling, admission, estimates, traffic, lifecycle, contract, files)
         for name, check in module.CHECKS.items()}
 CHECKS = {**loop.CHECKS, **SLOW, **handover.CHECKS}
-# What --long runs on each version. Only the environment of 1.5.1 has Dynamo's own planner.
+INTERFACES = ["disagg", "nats", "default-planes", "traffic-prometheus"]
+# What --long runs on the newest release that installs, on an old one, and on the newest nightly.
+# Only the environment of 1.5.1 has Dynamo's own planner.
 LONG = {
     "1.6.1": list(SLOW),
-    "1.5.1": [*handover.CHECKS, "disagg", "nats", "default-planes", "traffic-prometheus"],
-    "1.1.1": ["disagg", "nats", "default-planes", "file-discovery", "traffic-prometheus"],
+    "1.5.1": [*handover.CHECKS, *INTERFACES],
+    "1.9.0.dev20270107": [*loop.CHECKS, *INTERFACES, "file-discovery"],
 }
 
 if __name__ == "__main__":
