@@ -315,6 +315,39 @@ class Traces(unittest.TestCase):
                          table("time,prompt_tokens,cache_read_input_tokens,completion_tokens", "{s},900,800,9"))
         self.assertIn("cache_read_input_tokens", self.forecast(text))
 
+    def test_reasoning_tokens_count_once(self) -> None:
+        def usages(*kinds: dict) -> str:
+            return jsonl({"time": 60 * m, "usage": kinds[m % len(kinds)]} for m in MINUTES)
+
+        def openai(output: int, reasoning: int, **more: int) -> dict:
+            return {"prompt_tokens": 900, "completion_tokens": output, "completion_tokens_details": {"reasoning_tokens": reasoning}, **more}
+
+        def gemini(**counts: int) -> dict:
+            return {"promptTokenCount": 900, **{f"{name}TokenCount": count for name, count in counts.items()}}
+
+        header = "time,input_tokens,output_tokens,reasoning_tokens"
+        texts = {
+            "a part": usages(openai(9, 7), openai(9, 9)),
+            "a part, by the total": usages(openai(9, 7, total_tokens=909)),
+            "both kinds, by the total": usages({"prompt_tokens": 900, "completion_tokens": 9, "total_tokens": 909},
+                                               openai(7, 2, total_tokens=909), openai(9, 2, total_tokens=909)),
+            "apart, since some exceed the output": usages(openai(7, 2), openai(2, 7)),
+            "Gemini": usages(gemini(candidates=9), gemini(candidates=7, thoughts=2)),
+            "Gemini without an answer": usages(gemini(candidates=7, thoughts=2), gemini(thoughts=9)),
+            "OpenTelemetry": usages({"cache_read.input_tokens": 5, "input_tokens": 900, "reasoning.output_tokens": 7, "output_tokens": 9}),
+            "a limit": table("time,input_tokens,output_tokens,max_thinking_tokens", "{s},900,9,1024"),
+            "a table, a part": table(header, "{s},900,9,7"),
+            "a table, apart": table(header, "{s},900,2,7"),
+            "totals of periods": table("time,requests,total_input_tokens,total_output_tokens,total_reasoning_tokens", "{s},10,9000,20,70"),
+            "a total beside means": table("time,requests,isl,osl,reasoning_tokens", "{s},10,900,9,70"),
+        }
+        for name, text in texts.items():
+            with self.subTest(name):
+                self.assertIn("mean ISL 900.0, mean OSL 9.0", self.forecast(text))
+        self.assertIn('"reasoning_tokens" added to osl', self.forecast(texts["a table, apart"]))
+        self.assertIn('"reasoning_tokens" taken as a part of osl', self.forecast(texts["a table, a part"]))
+        self.assertIn("mean OSL 2.0", self.forecast(texts["a table, apart"], "--columns", "osl=output_tokens"))
+
     def test_dates_with_two_digit_years(self) -> None:
         for spelling in ("%y/%m/%d", "%d/%m/%y"):
             text = rows_at("time,requests,isl,osl", "{at:" + spelling + " %H:%M},60,900,9", range(0, 72 * 3600, 3600))

@@ -7,7 +7,7 @@ wire_fpm_src = files('fpm/fpm_admit.cpp', 'fpm/fpm_as_written.cpp', 'fpm/fpm_dec
 # Traces of requests, as others publish and record them.
 wire_request_src = files('base/date_time.cpp', 'trace/json_splitter.cpp', 'trace/request_json.cpp', 'trace/request_table.cpp', 'trace/request_trace.cpp', 'trace/request_trace_reader.cpp',
   'base/cell_text.cpp', 'trace/request_columns.cpp', 'trace/request_options.cpp', 'trace/request_values.cpp',
-  'trace/request_doubts.cpp', 'trace/row_timing.cpp', 'trace/time_grid.cpp',
+  'trace/request_doubts.cpp', 'trace/extra_tokens.cpp', 'trace/row_timing.cpp', 'trace/time_grid.cpp',
   'base/text_normalizer.cpp', 'trace/time_extent.cpp', 'trace/traffic_windows.cpp',
   'trace/history_scope.cpp', 'trace/stock_file.cpp', 'trace/known_files.cpp', 'trace/prompt_blocks.cpp')
 # The event plane and discovery: envelopes, frames, subjects, keys, records, model cards.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "wire/base/cell_text.hpp"
+#include "wire/trace/extra_tokens.hpp"
 
 namespace dynaplan::wire {
 
@@ -150,6 +151,9 @@ NameMatch match_name(TraceColumn column, std::string_view name) {
     if (match.rank == std::string_view::npos && is_length(column))
         match = match_plain_name(column, name.substr(name.substr(0, dot).rfind('.') + 1));
     if (match.rank != std::string_view::npos) match.rank += usual_names[column].size();
+    // "usage.reasoning.output_tokens" is only a part of "usage.output_tokens".
+    if (match.rank != std::string_view::npos && is_length(column) && is_part_of_length(name))
+        match.rank += usual_names[column].size();
     return match;
 }
 
@@ -211,22 +215,13 @@ RequestLayout detect_columns(const std::vector<std::string>& names, const std::v
 // Completes a layout whose columns are known.
 void add_other_columns(RequestLayout& layout) {
     constexpr std::size_t unused_max = 64;
-    constexpr std::string_view uncached = "input_tokens";
-    std::vector<std::string>& names = layout.names;
+    const std::vector<std::string>& names = layout.names;
     for (std::size_t i = 0; i < names.size() && layout.unused.size() < unused_max; ++i) {
         const bool spare =
             i == layout.index[date_column] || (layout.time_unnamed && i == layout.index[time_column]);
         if (spare || std::ranges::count(layout.index, std::optional{i}) == 0) layout.unused.push_back(i);
     }
-    const ColumnChoice& isl = layout.columns[isl_column];
-    if (isl.chosen || !isl.name.ends_with(uncached)) return;
-    for (std::size_t i = 0; i < layout.cached.size(); ++i) {
-        const std::string name =
-            isl.name.substr(0, isl.name.size() - uncached.size()).append(cached_token_names[i]);
-        // Later JSON records may have a field that the first one lacks.
-        if (!position_of_name(names, name)) names.push_back(name);
-        layout.cached[i] = position_of_name(names, name);
-    }
+    find_extra_tokens(layout);
 }
 
 // Makes the first unused column the time column, if there is one.

@@ -60,6 +60,9 @@ struct RequestLayout {
     bool time_unnamed = false;  // no name suggests a time; the time column is a placeholder until values do
     bool hour_of_day = false;   // the time column has the hour of the date column
     PerCachedColumn<std::optional<std::size_t>> cached{};  // columns to add to the ISL
+    std::optional<std::size_t> reasoning{};                // tokens that the OSL may or may not include
+    std::optional<std::size_t> all_tokens{};               // of input and output together
+    bool reasoning_apart = false;                          // the OSL leaves them out
     std::vector<std::size_t> unused{};  // the first few columns that are no time, count or length
 
     [[nodiscard]] bool has_count() const { return index[count_column].has_value(); }
@@ -102,6 +105,8 @@ struct RawRow {
     std::string error{};            // set if the row is malformed
     bool lengths_optional = false;  // missing lengths are carried over
     PerCachedColumn<RawCell> cached{};
+    RawCell reasoning{};
+    RawCell all_tokens{};
     std::vector<RawCell> unused{};  // of RequestLayout::unused; only in the first rows
     RawCell hashes{};               // these two are set only on request, and become `blocks`
     RawCell block_size{};

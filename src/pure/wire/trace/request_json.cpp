@@ -76,6 +76,16 @@ std::string dotted_name(const KeyPath& path) {
     return name;
 }
 
+// The path of the field with this dotted name, which is in the same object as `neighbor`, or one level below.
+KeyPath path_beside(KeyPath neighbor, std::string_view name) {
+    const auto key = neighbor.begin() + static_cast<std::ptrdiff_t>(naming_keys(neighbor) - 1);
+    name.remove_prefix(std::min(dotted_name(neighbor).size() - key->size(), name.size()));
+    const std::size_t dot = key->find('.') == std::string::npos ? name.find('.') : std::string::npos;
+    *key = name.substr(0, dot);
+    if (dot != std::string::npos) neighbor.emplace(key + 1, name.substr(dot + 1));
+    return neighbor;
+}
+
 RawCell raw_cell(MaybeElement element) {
     double number = 0.0;
     std::string_view text;
@@ -254,12 +264,11 @@ ShapeMatch match_record(dom::element record, MaybeElement holder, const RequestT
         layout.index[c].reset();
         layout.columns[c] = {};
     }
-    // The layout adds the names of cached tokens that this record lacks. They would be beside the ISL.
-    const KeyPath isl = paths[layout.index[isl_column].value_or(0)];
-    const std::size_t key = naming_keys(isl) - 1;
-    const std::size_t prefix = dotted_name(isl).size() - isl[key].size();
-    for (std::size_t i = paths.size(); i < layout.names.size(); ++i)
-        paths.emplace_back(isl)[key] = layout.names[i].substr(std::min(prefix, layout.names[i].size()));
+    // The layout adds the names of extra tokens that this record lacks. They would be beside their length.
+    for (std::size_t i = paths.size(); i < layout.names.size(); ++i) {
+        const auto length = layout.index[i == layout.reasoning ? osl_column : isl_column];
+        paths.push_back(path_beside(paths[length.value_or(0)], layout.names[i]));
+    }
     if (fixed) layout.count_unknown = false;
     if (layout.format == RequestFormat::mooncake && time && time->is_string())
         layout.format =

@@ -368,6 +368,7 @@ private:
         RawRow& kept = sample_.emplace_back(std::move(row));
         for (RawCell& cell : kept.cells) shorten_for_sample(cell.text);
         for (RawCell& cell : kept.cached) shorten_for_sample(cell.text);
+        for (RawCell* cell : {&kept.reasoning, &kept.all_tokens}) shorten_for_sample(cell->text);
         for (RawCell& cell : kept.unused) shorten_for_sample(cell.text);
         const RawCell& osl = kept.cells[osl_column];
         saw_length_ = saw_length_ || osl.number || !is_missing_value(osl.text);

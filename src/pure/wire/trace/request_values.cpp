@@ -72,6 +72,7 @@ void RequestValues::fill(RawRow& row, const CellAt& cell_at, const HasFailed& ha
         const bool zero = tokens.number ? *tokens.number == 0.0 : is_zero_text(tokens.text);
         if (zero && !layout_.has_count() && has_failed()) tokens = {};
     }
+    fill_reasoning(row, cell_at);
 }
 
 void RequestValues::normalize(RawRow& row) {
@@ -108,6 +109,7 @@ RequestValues::Inferred RequestValues::infer(Sample& sample) {
     if (quiet_.empty()) {
         done = choose_time_column(sample);
         if (done) done = infer_layout(sample);
+        infer_reasoning(sample);
         info_.assumptions.emplace(info_.assumptions.begin());
     } else {
         infer_late_totals(sample);
@@ -403,21 +405,11 @@ tl::expected<double, RowProblem> RequestValues::requests(const RawRow& row) cons
     return amount(row, count_column);
 }
 
-double RequestValues::cached_tokens(const RawRow& row) const {
-    double tokens = 0.0;
-    for (const RawCell& cell : row.cached) {
-        if (!cell.number && cell.text.empty()) continue;
-        const auto value = cell.number ? cell.number : parse_cell_number(cell.text, decimal_[isl_column]);
-        tokens += std::max(value.value_or(0.0), 0.0);
-    }
-    return tokens;
-}
-
 tl::expected<double, RowProblem> RequestValues::length(const RawRow& row, TraceColumn column,
                                                        double count) const {
     auto value = amount(row, column);
     if (!value) return value;
-    if (column == isl_column) *value += cached_tokens(row);
+    *value += column == isl_column ? cached_tokens(row) : separate_reasoning(row);
     if (layout_.columns[column].derived) *value /= count;
     if (*value > request_length_max) return problem(row, column, "is out of range");
     const bool published =
@@ -474,11 +466,7 @@ tl::expected<Arrivals, RowProblem> RequestValues::convert(const RawRow& row) {
         if (!value) return tl::unexpected{value.error()};
         (c == isl_column ? out.isl : out.osl) = *value;
     }
-    if (!saw_cached_ && cached_tokens(row) > 0.0) {
-        saw_cached_ = true;
-        info_.assumptions.push_back("isl includes " + std::string{cached_token_names[0]} + " and " +
-                                    std::string{cached_token_names[1]});
-    }
+    note_extra_tokens(row);
     if (carried) info_.carried.add(*carried);
     return out;
 }

@@ -73,11 +73,19 @@ private:
     void check_counters(const Sample& sample);
     void check_single_requests(const Sample& sample, const SampleSpacing& times);
 
+    // In extra_tokens.cpp.
+    void fill_reasoning(RawRow& row, const CellAt& cell_at) const;
+    void infer_reasoning(const Sample& sample);
+    void note_extra_tokens(const RawRow& row);
+    [[nodiscard]] double tokens_in(const RawCell& cell, TraceColumn like) const;
+    [[nodiscard]] double cached_tokens(const RawRow& row) const;
+    // The reasoning tokens that the row's OSL leaves out.
+    [[nodiscard]] double separate_reasoning(const RawRow& row) const;
+
     [[nodiscard]] std::optional<double> number(const RawRow& row, TraceColumn column) const;
     [[nodiscard]] tl::expected<double, RowProblem> seconds(const RawRow& row) const;
     [[nodiscard]] tl::expected<double, RowProblem> amount(const RawRow& row, TraceColumn column) const;
     [[nodiscard]] tl::expected<double, RowProblem> requests(const RawRow& row) const;
-    [[nodiscard]] double cached_tokens(const RawRow& row) const;
     [[nodiscard]] tl::expected<double, RowProblem> length(const RawRow& row, TraceColumn column,
                                                           double count) const;
     // 0 if the command supplies the length. Notes a length that is taken from another row in `carried`.
@@ -98,6 +106,8 @@ private:
     bool saw_count_ = false;
     bool serial_dates_ = false;
     bool saw_cached_ = false;
+    bool added_reasoning_ = false;
+    bool assumed_reasoning_ = false;
     bool saw_aggregate_ = false;
     PerColumn<bool> saw_supplied_{};
     Sample quiet_;  // the first sample, while it is open whether lengths are totals
