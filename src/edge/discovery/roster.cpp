@@ -80,6 +80,7 @@ void Roster::put_card(std::string_view key, std::string_view value, const wire::
     auto record = wire::parse_discovery_record(value);
     auto* model = record ? std::get_if<wire::ModelRecord>(&*record) : nullptr;
     if (model == nullptr) return refuse("bad_value", key);
+    if (model->card.shares_engine) return forget(key);  // The worker that publishes counts as the replica.
     wire::WorkerCard card{parsed.id, !parsed.suffix && !model->model_suffix && !model->card.is_adapter,
                           std::move(model->card)};
     card.card.role = role_of_card(card.card, value, here);

@@ -75,6 +75,23 @@ TEST_SUITE("unit") {
         CHECK(rig.events.taken() == Lines{"-decode 7"});
     }
 
+    TEST_CASE("roster: the processes of one engine are one worker, the one that publishes its FPMs") {
+        RosterRig rig;
+        const auto put = [&](std::uint64_t id, const std::string& publishes) {
+            rig.roster.put(card_key("backend", id),
+                           card_value(id, R"("runtime_data":{"dynamo.fpm.publisher":)" + publishes + "}"));
+        };
+        put(7, "true");
+        put(8, "false");
+        put(9, "null");
+        CHECK(rig.events.taken() == Lines{"+decode 7.0", "+decode 9.0"});
+        put(9, "false");
+        rig.roster.remove(card_key("backend", 8));
+        CHECK(rig.events.taken() == Lines{"-decode 9"});
+        CHECK(rig.roster.state().workers.decode == 1);
+        CHECK(rig.roster.state().remarks.size() == 1);  // that there is no prefill worker
+    }
+
     TEST_CASE("roster: neighbours whose names begin alike are no workers, and are named") {
         RosterRig rig;
         rig.roster.put(card_key("backend2", 43), card_value(43));

@@ -61,6 +61,8 @@ ModelCard model_card_of(const json& card) {
     const auto depth = count_at(card, {"runtime_config", "runtime_data", "spec_decode", "nextn"});
     if (depth && *depth > 0) out.speculative_depth = depth;
     out.is_adapter = at_path(card, {"lora"}) != nullptr;
+    const json* publishes = at_path(card, {"runtime_config", "runtime_data", "dynamo.fpm.publisher"});
+    out.shares_engine = publishes != nullptr && *publishes == json(false);
     return out;
 }
 

@@ -33,6 +33,8 @@ struct ModelCard {
     std::int64_t rank_count = 1;
     std::optional<std::int64_t> speculative_depth;  // August; above 0
     bool is_adapter = false;                        // the card of a LoRA adapter
+    // A further process in front of an engine whose FPMs another worker publishes, as in SGLang's gateway.
+    bool shares_engine = false;
     bool operator==(const ModelCard&) const = default;
 };
 

@@ -106,15 +106,16 @@ std::set<std::string> values_of_flag(const ArgumentWords& words, const std::stri
 ArgumentLimits limits_of_arguments(const std::vector<std::string>& items) {
     const ArgumentWords words = argument_words(items);
     ArgumentLimits limits;
-    const auto read = [&](const char* vllm_flag, const char* sglang_flag) {
-        ArgumentLimit limit = limit_of_flags(words, {vllm_flag});
+    const auto read = [&](std::initializer_list<const char*> vllm_flags, const char* sglang_flag) {
+        ArgumentLimit limit = limit_of_flags(words, vllm_flags);
         if (limit.origin.empty()) limit = sglang_limit(words, sglang_flag);
         if (limit.origin.empty()) return ArgumentLimit{{}, hidden_arguments(words)};
         limits.has_flag = true;
         return limit;
     };
-    limits.max_num_seqs = read("--max-num-seqs", "--max-running-requests");
-    limits.max_num_batched_tokens = read("--max-num-batched-tokens", "--chunked-prefill-size");
+    // vLLM refuses a first value above the second.
+    limits.max_num_seqs = read({"--max-num-active-seqs", "--max-num-seqs"}, "--max-running-requests");
+    limits.max_num_batched_tokens = read({"--max-num-batched-tokens"}, "--chunked-prefill-size");
     return limits;
 }
 

@@ -23,6 +23,13 @@ TEST_CASE("argument limits: the spellings of vLLM") {
     CHECK(limits_text({"serve", "$(MODEL)", "--port", "$(PORT)"}) == "() ()");
 }
 
+TEST_CASE("argument limits: vLLM's limit of running requests lowers its batch limit") {
+    CHECK(limits_text({"--max-num-seqs", "256", "--max-num-active-seqs", "32"}) == "32 ()");
+    CHECK(limits_text({"--max_num_active_seqs=32"}) == "32 ()");
+    CHECK(limits_text({"--max-num-active-seqs=$(N)", "--max-num-seqs=256"}) ==
+          "(--max-num-active-seqs comes from a variable or a command) ()");
+}
+
 TEST_CASE("argument limits: SGLang divides its limits among ranks only with data-parallel attention") {
     const std::string flags = "--max-running-requests 256 --chunked-prefill-size 16384 ";
     CHECK(limits_text({flags + "--dp-size 8"}) == "256 16384");
