@@ -37,6 +37,10 @@ def lenient(schema: Schema, pointer: str) -> Schema:
         return {"enum": schema["enum"]}
     if schema.get("const") is False:
         return {"anyOf": [{"enum": [False, 0]}, {"type": "string", "pattern": any_case(FALSE)}]}
+    if isinstance(number_only := schema.get("const"), float):
+        return lenient({"type": "number", "minimum": number_only, "maximum": number_only}, pointer)
+    if "const" in schema:
+        return {"const": schema["const"]}
     out = {rule: schema[rule] for rule in RULES if rule in schema}
     types = {schema["type"]} if isinstance(schema["type"], str) else set(schema["type"])
     if "pattern" in schema and types & {"integer", "number"}:  # a duration

@@ -36,7 +36,10 @@ ALIASES = {"ttft_ms": "ttft", "itl_ms": "itl", "load_adjustment_interval_seconds
            "throughput_adjustment_interval_seconds": "throughput_adjustment_interval"}
 NOT_SHOWN = {"aic_interpolation", "aic_perf_model", "ais_perf_model", "batch_scheduling", "control_api_port",
              "global_planner_managed_allocation", "plugin_registration", "pool_key", "pre_deployment_sweeping_mode",
-             "scheduling"}
+             "scheduling", "throughput_require_eligible_capacity", "throughput_target_utilization", "throughput_mode",
+             "load_agg_itl_estimate", "load_scale_cooldown_seconds", "load_scale_down_min_completion_ratio",
+             "load_scale_down_spacing_request_factor", "load_scale_down_hold_share_ticks",
+             "allow_throughput_scale_up_during_startup"}
 STARTED = r"state and metrics: (http://\S+)"
 
 
@@ -78,8 +81,56 @@ class DynamoConfig(LiveCase):
         [problem] = [line for line in done.stderr.splitlines() if not line.startswith("warning: ")]
         self.assertIn("batch scheduling is not supported", problem)
 
+    def generated(self, **fields: object) -> str:
+        return json.dumps(json.loads((CONFIGS / "generated-1.9-sla.json").read_text()) | fields)
+
+    def test_rules_that_are_missing_are_refused_by_name(self) -> None:
+        values = {"throughput_require_eligible_capacity": True, "throughput_mode": "feedforward", "load_agg_itl_estimate": "expected",
+                  "load_scale_cooldown_seconds": 30, "load_scale_down_min_completion_ratio": 0.9,
+                  "load_scale_down_spacing_request_factor": 2, "load_scale_down_hold_share_ticks": 1,
+                  "throughput_target_utilization": 1.2, "mpc_scaling.enabled": True, "agent_scaling.enabled": "yes",
+                  "burst_scaling.throughput.peak_demand": True, "burst_scaling.throughput.sla_feedback": True,
+                  "burst_scaling.load.scale_down_floor": True, "burst_scaling.load.observed_latency": True}
+        for path, value in values.items():
+            with self.subTest(path):
+                field, *inner = path.split(".")
+                for key in reversed(inner):
+                    value = {key: value}
+                done = self.command("config", "check", self.generated(**{field: value}), env=POD, code=2)
+                [problem] = [line for line in done.stderr.splitlines() if not line.startswith("warning: ")]
+                self.assertIn(f" {path}: ", problem)
+
+    def test_policies_that_are_off_only_warn(self) -> None:
+        config = self.generated(burst_scaling={"load": {"observed_latency": False, "learned_capacity": True}},
+                                mpc_scaling={"enabled": False, "scale_up": True})
+        self.assertIn("burst_scaling, mpc_scaling: ignored", self.command("config", "check", config).stderr)
+
+    def test_the_utilization_is_translated(self) -> None:
+        def shown(**fields: object) -> tuple[float | None, str]:
+            done = self.command("config", "show", "--json", self.generated(**fields), env=POD)
+            return json.loads(done.stdout)["config"]["target_utilization"], done.stderr
+
+        self.assertIsNone(shown()[0])
+        self.assertEqual(shown(throughput_target_utilization=0.8)[0], 80)
+        value, warnings = shown(throughput_target_utilization=0.8, target_utilization=60)
+        self.assertEqual(value, 60)
+        self.assertIn("throughput_target_utilization: is overridden", warnings)
+        both = {"throughput_target_utilization": 0.8, "allow_throughput_scale_up_during_startup": True}
+        for name in both:
+            self.assertNotIn(name, shown(**both)[1])
+            self.assertRegex(shown(**both, preset="dynamo")[1], f"{name}: .*classic policy")
+
+    def test_an_unknown_field_only_warns_in_the_pod_of_the_operator(self) -> None:
+        config = self.generated(next_release=1, scheduling={"next_release": {"enabled": False}})
+        warnings = self.command("config", "check", config, env=POD).stderr
+        for name in ("next_release", "scheduling.next_release"):
+            self.assertRegex(warnings, f"warning: .* {name}: unknown field")
+        for variable in ("DYN_COMPONENT", "DYN_PARENT_DGD_K8S_NAME"):
+            self.assertIn("unknown field", self.command("config", "check", config, env=POD | {variable: ""}, code=2).stderr)
+        self.command("config", "check", self.generated(ttft_ms=-1), env=POD, code=2)
+
     def test_a_generated_configuration_starts_without_its_profile_folder(self) -> None:
-        config = json.loads((CONFIGS / "generated-1.7-sla.json").read_text()) | LOCAL
+        config = json.loads((CONFIGS / "generated-1.9-sla.json").read_text()) | LOCAL
         del config["control_api_port"]
         config.update(environment="virtual", live_dashboard_port=0, enable_throughput_scaling=False,
                       profile_results_dir=str(self.folder / "absent"))

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "app/config/config_words.hpp"
+#include "core/algorithm_choice.hpp"
 
 namespace dynaplan::app {
 namespace {
@@ -30,6 +31,8 @@ public:
         infer_sources();
         infer_store();
         apply_request_timeout();
+        apply_utilization();
+        check_startup_scaling();
         check_scale_interval();
         check_power();
         warn_ignored();
@@ -152,6 +155,30 @@ private:
         }
     }
 
+    // Every generated configuration has the default, 1, so that value leaves the headroom to slo_attainment.
+    void apply_utilization() {
+        const std::string path = "throughput_target_utilization";
+        const Setting* share = gathered_.find(path);
+        if (share == nullptr || share->value == share->row.later->standard) return;
+        const Row row = find_row("target_utilization");
+        const auto percent = coerce(*row.info(), FieldValue{100.0 * std::get<double>(share->value)});
+        if (!percent) {
+            gathered_.refuse(path, "must be from 0.05 to 1, not " + text_of(share->value));
+        } else if (config_.planner.target_utilization) {
+            gathered_.warn(path, "is overridden by target_utilization");
+        } else {
+            row.planner->set(config_.planner, *percent);
+            gathered_.settings[row.path()] = Setting{row, share->origin, *percent, {}};
+        }
+    }
+
+    void check_startup_scaling() {
+        const std::string path = "allow_throughput_scale_up_during_startup";
+        const Setting* allow = gathered_.find(path);
+        if (allow != nullptr && allow->value == FieldValue{true} && !uses_pipeline(config_.planner))
+            gathered_.warn(path, "has no effect under the classic policy");
+    }
+
     void check_scale_interval() {
         const std::string path = "scheduling.scale_interval_seconds";
         const Setting* setting = gathered_.find(path);
@@ -201,6 +228,12 @@ private:
 
 void apply_dynamo_rules(const Environment& environment, Gathered& gathered, LoadedConfig& loaded) {
     DynamoRules{environment, gathered, loaded}.apply();
+}
+
+bool allows_unknown(const ConfigRequest& request) {
+    // The chart sets the graph's name too, but only the operator names the component.
+    return request.allow_unknown || (request.environment("DYN_COMPONENT") == "planner" &&
+                                     !request.environment("DYN_PARENT_DGD_K8S_NAME").value_or("").empty());
 }
 
 bool is_given(const LoadedConfig& loaded, const std::string& path) {

@@ -14,6 +14,10 @@ namespace dynaplan::app {
 // `gathered`.
 void apply_dynamo_rules(const Environment& environment, Gathered& gathered, LoadedConfig& loaded);
 
+// Whether unknown fields only warn: on request, and in the planner pod of Dynamo's operator. There, an
+// upgrade of Dynamo adds fields to the generated configuration, which must not stop the planner.
+[[nodiscard]] bool allows_unknown(const ConfigRequest& request);
+
 // True if a file, a flag or an environment variable set the field.
 [[nodiscard]] bool is_given(const LoadedConfig& loaded, const std::string& path);
 

@@ -16,6 +16,23 @@ void report(Gathered& out, const Origin& at, const std::string& what) {
     out.problems.push_back(placed(at, what));
 }
 
+// `node` is the part of the structure `f` at `inner`, which is empty or ends with a dot.
+void check_switches(const LaterField& f, const Node& node, const std::string& inner, const Origin& at,
+                    Gathered& out) {
+    FieldInfo boolean;
+    boolean.type = FieldType::boolean;
+    for (std::size_t i = 0; i < node.keys.size(); ++i) {
+        const Node& item = node.items[i];
+        const std::string name = inner + node.keys[i];
+        if (std::ranges::count(f.switches, name) == 0) {
+            check_switches(f, item, name + '.', at, out);
+        } else if (const auto on = parse_single(boolean, item); !on || *on != FieldValue{false}) {
+            report(out, {at.kind, at.place, item.line, at.name + '.' + name},
+                   std::string{f.missing} + "; leave it at false");
+        }
+    }
+}
+
 // Dynamo's own value of a field that we do not have: is it at its default?
 void check_later(const Row& row, const Node& node, const Origin& at, Gathered& out) {
     const LaterField& f = *row.later;
@@ -33,6 +50,7 @@ void check_later(const Row& row, const Node& node, const Origin& at, Gathered& o
     } else if (node.kind == Kind::scalar) {
         report(out, at, "must be a map, a list or null");
     } else {
+        check_switches(f, node, "", at, out);
         out.settings[f.path()] = Setting{row, at, true, {}};  // only its presence is kept
     }
 }

@@ -36,6 +36,20 @@ LaterField positive(LaterField f) {
     return f;
 }
 
+// Its other fields have no effect in Dynamo while the switches are off.
+LaterField switched(std::string_view name, std::vector<std::string_view> switches, std::string_view missing) {
+    LaterField f = ignored(structure("", name, missing));
+    f.switches = std::move(switches);
+    return f;
+}
+
+// config_dynamo.cpp gives it its effect.
+LaterField translated(std::string_view name, FieldType type, FieldValue standard, std::string_view help) {
+    LaterField f = ignored(later("", name, type, std::move(standard), ""));
+    f.info.help = help;
+    return f;
+}
+
 constexpr std::string_view no_estimator =
     "NVIDIA's estimator is not supported; performance models are learned from the fleet";
 constexpr std::string_view no_plugins = "gRPC plug-ins are not supported";
@@ -64,6 +78,33 @@ std::vector<LaterField> top_level() {
     interval.info.help = "Must divide the adjustment intervals. Does not change when scaling runs.";
     rows.push_back(interval);
     return rows;
+}
+
+std::vector<LaterField> scaling_rules() {
+    using enum FieldType;
+    constexpr std::string_view no_sizing = "Dynamo's other ways to size a fleet are not supported";
+    constexpr std::string_view no_delays =
+        "Dynamo's delays are not supported (scale_down_window_s and scale_down_rate slow scale-downs)";
+    constexpr std::string_view no_policy = "Dynamo's optional policies are not supported";
+    return {
+        positive(translated("throughput_target_utilization", number, 1.0,
+                            "From 0.05 to below 1, sets target_utilization. Above 1, it is refused.")),
+        translated("allow_throughput_scale_up_during_startup", boolean, false,
+                   "With either value, the default policy follows a rising load while replicas start."),
+        later("", "throughput_require_eligible_capacity", boolean, false, no_sizing),
+        later("", "throughput_mode", text, std::string{"floor"}, no_sizing),
+        later("", "load_agg_itl_estimate", text, std::string{"worst_case"}, no_sizing),
+        later("", "load_scale_cooldown_seconds", number, 0.0, no_delays),
+        later("", "load_scale_down_min_completion_ratio", number, {}, no_delays),
+        later("", "load_scale_down_spacing_request_factor", number, 0.0, no_delays),
+        later("", "load_scale_down_hold_share_ticks", number, 0.0, no_delays),
+        switched("burst_scaling",
+                 {"throughput.peak_demand", "throughput.sla_feedback", "load.scale_down_floor",
+                  "load.observed_latency"},
+                 no_policy),
+        switched("mpc_scaling", {"enabled"}, no_policy),
+        switched("agent_scaling", {"enabled"}, no_policy),
+    };
 }
 
 std::vector<LaterField> plugins() {
@@ -99,8 +140,7 @@ std::vector<LaterField> plugins() {
 std::span<const LaterField> later_fields() {
     static const auto rows = [] {
         std::vector<LaterField> all = top_level();
-        const auto more = plugins();
-        all.insert(all.end(), more.begin(), more.end());
+        for (const auto& more : {scaling_rules(), plugins()}) all.insert(all.end(), more.begin(), more.end());
         return all;
     }();
     return rows;

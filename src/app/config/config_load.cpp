@@ -37,7 +37,7 @@ public:
     void run(const SplitDocument* given = nullptr) {
         gather_environment(request_.environment, gathered_);
         if (given != nullptr) {
-            gather_document(given->common, request_.allow_unknown, gathered_);
+            gather_document(given->common, allows_unknown(request_), gathered_);
             (void)take_entry(*given);
         } else if (request_.config) {
             auto document = read_document(*request_.config);
@@ -48,7 +48,7 @@ public:
             }
             place_ = document->place;
             const SplitDocument split = split_document(std::move(*document), gathered_.problems);
-            gather_document(split.common, request_.allow_unknown, gathered_);
+            gather_document(split.common, allows_unknown(request_), gathered_);
             if (split.entries.empty() && !split.quotas.empty() && !discovers())
                 problem(split.quotas.types.empty() ? "namespace_budgets" : "gpu_budgets",
                         "needs deployments; list the model there, even if it is the only one");
@@ -128,7 +128,7 @@ private:
         if (const Setting* dir = find("journal.dir")) share_journal_dir(*dir);
         share.decisions_dir = text_or("decisions.path", DecisionsConfig{}.path);
         share.reports_dir = text_or("report_output_dir", ReportConfig{}.output_dir);
-        gather_entry(*entry, request_.allow_unknown, own_);
+        gather_entry(*entry, allows_unknown(request_), own_);
         for (const auto& [path, setting] : own_.settings) gathered_.settings[path] = setting;
         gathered_.problems.insert(gathered_.problems.end(), own_.problems.begin(), own_.problems.end());
         gathered_.warnings.insert(gathered_.warnings.end(), own_.warnings.begin(), own_.warnings.end());

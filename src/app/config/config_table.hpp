@@ -45,6 +45,8 @@ struct LaterField {
     bool structured = false;  // a list or a map in Dynamo
     bool harmless = false;
     std::string_view missing{};  // what does not exist yet: "profiling sweeps are not read"
+    // Of a harmless structure: the booleans in it that turn the feature on, and so must be false.
+    std::vector<std::string_view> switches{};
     [[nodiscard]] std::string path() const { return info.path(); }
 };
 

@@ -310,7 +310,7 @@ TEST_CASE("configuration: every field that is known and not there yet says so wh
                     (f.structured ? "; remove it" : "; leave it at " + standard)});
         ++refused;
     }
-    CHECK(refused == 6);  // three ways to load plug-ins, batches, retuning, managed allocation
+    CHECK(refused == 13);  // three ways to load plug-ins, batches, retuning, managed allocation, 7 rules
 }
 
 TEST_CASE("configuration: one HTTP server, with Dynamo's name for its port") {

@@ -241,6 +241,7 @@ std::string default_policy_table() {
 
 std::string later_result(const LaterField& f) {
     if (f.missing.empty()) return std::string{f.info.help};
+    if (!f.switches.empty()) return "Refused if turned on: " + std::string{f.missing} + ".";
     return (f.harmless ? "Ignored with a warning: " : "Refused: ") + std::string{f.missing} + ".";
 }
 
