@@ -7,7 +7,7 @@ from pathlib import Path
 PREFIX = "long-"
 
 SIMULATIONS = {"liveness", "unattended", "models"}
-DYNAMO = {"dynamo-1", "dynamo-2", "dynamo-old"}
+DYNAMO = {"dynamo-1", "dynamo-2", "dynamo-old", "dynamo-nightly"}
 KUBERNETES = {"kubernetes", "kubernetes-slow"}
 ENGINES = {"vllm", "sglang"}
 RUNNING = {"faults", "load"}

@@ -1,8 +1,12 @@
 """Discovery, FPMs, decisions and acknowledgements, in each way to deploy Dynamo."""
 
+import json
 from collections.abc import Sequence
 
+from base_rig.planner import Dynaplan
 from base_rig.probe import wait_for
+from dynamo_rig import generated_config
+from dynamo_rig.planner import CONFIG
 from rig import Rig
 
 
@@ -34,6 +38,33 @@ def exercise(rig: Rig, *, disaggregated: bool = False, ranks: int = 1, worker: S
 def nats(rig: Rig) -> None:
     rig.environment["DYN_EVENT_PLANE"] = "nats"
     exercise(rig)
+
+
+def nats_by_config(rig: Rig) -> None:
+    """Only `environment: virtual` says that there is an etcd."""
+    rig.environment["DYN_EVENT_PLANE"] = "nats"
+    for variable in ("ETCD_ENDPOINTS", "DYN_DISCOVERY_BACKEND"):
+        del rig.environment[variable]
+    exercise(rig, bus={"transport": "nats"})
+
+
+def generated(rig: Rig) -> None:
+    """Outside the operator's pod, a field that Dynaplan does not know is an error."""
+    done = rig.processes.run([rig.dynamo.python, "-I", generated_config.__file__, json.dumps(CONFIG)])
+    rig.expect("Dynamo generates a configuration", done.returncode == 0, done.stdout if done.returncode else 0)
+    exercise(rig, **json.loads(done.stdout.splitlines()[-1]))
+
+
+def adviser_first(rig: Rig) -> None:
+    rig.start_dynamo()
+    port = 9087
+    config = {**CONFIG, "advisory": True, "http": {"listen": f"127.0.0.1:{port}"}, "journal": {"dir": "adviser-journal"}}
+    adviser = Dynaplan(rig.processes, rig.program, config, "adviser", port)
+    rig.expect("the adviser hears the worker", wait_for(lambda: adviser.state()["engines"], 30), "")
+    rig.start_dynaplan(min_endpoint=2)
+    scaled = rig.load.run_until(lambda: rig.fleet.size() == 2 and rig.is_ready(), 0.3, 90)
+    rig.expect("a planner that starts later scales", scaled, rig.scheduler.decisions)
+    rig.expect("the adviser hears the new worker", wait_for(lambda: len(adviser.state()["engines"]) == 2, 30), adviser.replicas())
 
 
 def default_planes(rig: Rig) -> None:
@@ -77,6 +108,9 @@ CHECKS = {
     "agg": exercise,
     "disagg": lambda rig: exercise(rig, disaggregated=True),
     "nats": nats,
+    "nats-by-config": nats_by_config,
+    "generated-config": generated,
+    "adviser-first": adviser_first,
     "default-planes": default_planes,
     "default-etcd": default_etcd,
     "no-variables": lambda rig: default_etcd(rig, "DYN_DISCOVERY_BACKEND", "DYN_EVENT_PLANE"),

@@ -5,8 +5,8 @@ foreach half : ['1', '2']
   test('dynamo 1.6.1, half ' + half, find_program('python3'), suite: ['long', 'long-dynamo-' + half], timeout: 3600, is_parallel: false,
     depends: [dynaplan], args: dynamo_args + ['--long', '--dynamo', '1.6.1', '--half', half, '--jobs', '4'])
 endforeach
-foreach version : ['1.5.1', '1.1.1']
-  test('dynamo ' + version, find_program('python3'), suite: ['long', 'long-dynamo-old'], timeout: 3600, is_parallel: false, depends: [dynaplan],
+foreach version, part : {'1.5.1': 'old', '1.9.0.dev20270107': 'nightly'}
+  test('dynamo ' + version, find_program('python3'), suite: ['long', 'long-dynamo-' + part], timeout: 3600, is_parallel: false, depends: [dynaplan],
     args: dynamo_args + ['--long', '--dynamo', version, '--jobs', '4'])
 endforeach
 test('planner comparison', find_program('python3'), suite: 'program', timeout: 120, depends: [dynaplan],

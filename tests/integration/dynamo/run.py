@@ -28,7 +28,7 @@ INTERFACES = ["disagg", "nats", "default-planes", "traffic-prometheus"]
 LONG = {
     "1.6.1": list(SLOW),
     "1.5.1": [*handover.CHECKS, *INTERFACES],
-    "1.9.0.dev20270107": [*loop.CHECKS, *INTERFACES, "file-discovery"],
+    "1.9.0.dev20270107": [*loop.CHECKS, *INTERFACES, "file-discovery", "generated-config"],
 }
 
 if __name__ == "__main__":
