@@ -64,6 +64,7 @@ live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim
   build_by_default: false)
 # Here, since it needs make_recording.
 foreach name : ['pool_decisions_test', 'review_program_test',
+    'replay_verdict_test',
     'serve_program_test', 'record_program_test', 'decisions_program_test', 'decisions_etcd_test', 'api_contract_test',
     'frontend_program_test', 'gateway_program_test', 'worker_list_test', 'proxy_program_test', 'schedule_program_test', 'secrets_program_test',
     'examples_test', 'attached_test', 'scrape_program_test', 'traffic_program_test', 'control_program_test', 'monitoring_test',

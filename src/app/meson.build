@@ -64,6 +64,7 @@ app_cli_src = files(
   'cli/replay/command_replay.cpp', 'cli/replay/command_replay_core.cpp', 'cli/replay/command_replay_journal.cpp',
   'cli/replay/command_replay_json.cpp', 'cli/replay/command_replay_sizing.cpp', 'cli/replay/command_replay_steps.cpp',
   'cli/replay/command_replay_text.cpp', 'cli/replay/command_replay_trace.cpp',
+  'cli/replay/command_replay_verdict.cpp', 'cli/replay/journal_segments.cpp',
   'cli/replay/command_step.cpp', 'cli/replay/report_files.cpp',
   'cli/simulate/command_simulate.cpp', 'cli/simulate/backlog_flags.cpp', 'cli/simulate/fleet_flags.cpp', 'cli/simulate/simulate_json.cpp',
   'cli/simulate/simulate_runs.cpp', 'cli/simulate/simulate_setup.cpp', 'cli/simulate/simulate_summary.cpp',

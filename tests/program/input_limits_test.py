@@ -49,7 +49,7 @@ class Limits(unittest.TestCase):
                     self.assertEqual(results[name]["summary"]["fpm"]["taken"], count)
                     self.assertLess(peak - peaks.setdefault(name, peak), 6)
             self.assertEqual(outcome(results["replay, one trace"]), outcome(results["replay, rotated gzip traces"]))
-            self.assertEqual(outcome(results["replay, journal"]), outcome(results["replay, step file"]))
+            self.assertEqual(outcome(results["replay, journal"] | {"sizing": None}), outcome(results["replay, step file"]))
 
     @measures_memory
     def test_replay_memory_does_not_grow_with_the_effects_of_a_step_file(self) -> None:

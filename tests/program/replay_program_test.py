@@ -128,7 +128,7 @@ class Traces(Case):
         self.assertEqual(sizing, self.replay(trace, "--itl", "30", "--assume", "never")["sizing"])
         self.assertLess(sizing["decode"]["model_error"]["without_prefill"]["p90"], 0.02)
         self.assertEqual(self.replay(trace, "--itl", "200")["sizing"]["decode"]["replicas_needed"], {"typical": 1, "peak": 1})
-        self.assertIn("no replica count meets the ITL target", self.run_program("replay", trace, "--itl", "5").stdout)
+        self.assertIn("no replica count meets the ITL target", self.run_program("replay", trace, "--itl", "5", code=5).stdout)
 
     def test_decisions_with_reasons_and_the_inferred_configuration(self) -> None:
         trace = self.write("t.jsonl", decode_trace())
@@ -264,13 +264,13 @@ class BadTraces(Case):
         self.assertEqual(causes["bad_json"]["places"][0]["line"], 11)
         self.assertEqual(said["summary"]["fpm"]["taken"], 300)
 
-    def test_a_cut_end_is_a_warning_and_damage_is_1(self) -> None:
+    def test_a_cut_end_and_damage_are_1(self) -> None:
         member = gzip.compress("".join(line + "\n" for line in decode_trace()).encode())
-        cut = self.replay(self.write("cut.gz", member + gzip.compress(b"x" * 99)[:20]))
+        cut = self.replay(self.write("cut.gz", member + gzip.compress(b"x" * 99)[:20]), code=1)
         self.assertEqual(cut["summary"]["fpm"]["taken"], 300)
-        self.assertIn("cut_member", cut["warnings"][0])
-        torn = self.replay(self.write("cut.jsonl", "".join(line + "\n" for line in decode_trace()) + '{"timest'))
-        self.assertIn("cut_line", torn["warnings"][0])
+        self.assertIn("cut_member", cut["problems"][0])
+        torn = self.replay(self.write("cut.jsonl", "".join(line + "\n" for line in decode_trace()) + '{"timest'), code=1)
+        self.assertIn("cut_line", torn["problems"][0])
         broken = bytearray(member)
         broken[len(broken) // 2] ^= 0xFF
         damaged = self.replay(self.write("bad.gz", bytes(broken) + member), code=1)

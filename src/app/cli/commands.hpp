@@ -36,6 +36,7 @@ inline constexpr int failed = 1;
 inline constexpr int usage = 2;
 inline constexpr int diverged = 3;
 inline constexpr int timed_out = 4;
+inline constexpr int check_failed = 5;
 inline constexpr int interrupted = 130;
 }  // namespace exit_code
 

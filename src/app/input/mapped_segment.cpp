@@ -52,4 +52,9 @@ void MappedSegment::release(std::size_t offset) {
     released_ = end;
 }
 
+void MappedSegment::release_all() {
+    if (map_) ::madvise(map_.get(), size_, MADV_DONTNEED);
+    released_ = 0;
+}
+
 }  // namespace dynaplan::app

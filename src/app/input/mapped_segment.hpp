@@ -21,6 +21,8 @@ public:
     }
     // Evicts the bytes before `offset`. They stay readable.
     void release(std::size_t offset);
+    // The same for all bytes, so that they can be read again from the start.
+    void release_all();
 
 private:
     std::shared_ptr<char> map_;

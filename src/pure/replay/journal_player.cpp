@@ -92,6 +92,7 @@ JournalPlayer::Status JournalPlayer::take_event(std::size_t offset) {
     has_event_ = true;
     last_at_ = std::max(last_at_, event_.at);
     event_offset_ = offset;
+    if (score_ != nullptr) score_->take(*planner_, event_);
     if (other_revision_) {
         shadow_.take_event(*planner_, event_);
         if (std::exchange(next_effect_, 0) < effects_.size()) verifier_.reset();

@@ -27,6 +27,7 @@
 #include "plan/planner.hpp"
 #include "replay/run_report.hpp"
 #include "replay/shadow_run.hpp"
+#include "replay/sizing_run.hpp"
 #include "wire/journal/journal_reader.hpp"
 
 namespace dynaplan::replay {
@@ -51,6 +52,9 @@ public:
     };
 
     explicit JournalPlayer(RunReport& report) : report_{report}, shadow_{report} {}
+
+    // Scores the planner's predictions as it plays. `score` must outlive the player.
+    void score_to(ModelScore& score) { score_ = &score; }
 
     // `segment` must outlive the playing of it.
     Result<void> open(std::string_view segment);
@@ -83,6 +87,7 @@ private:
     std::string render(const Effect&);
 
     RunReport& report_;
+    ModelScore* score_ = nullptr;
     ShadowRun shadow_;
     bool other_revision_ = false;  // of the last checkpoint
     bool saw_other_revision_ = false;

@@ -1,7 +1,8 @@
 replay_units = custom_target(command: unify, output: units.format('replay').split(),
-  input: files('budget_player.cpp', 'core_scenario.cpp', 'journal_player.cpp', 'recording.cpp', 'refusals.cpp',
+  input: files('budget_player.cpp', 'core_scenario.cpp', 'decision_differences.cpp', 'journal_player.cpp',
+    'recording.cpp', 'refusals.cpp',
     'run_report.cpp', 'scenario_expect.cpp', 'scenario_player.cpp', 'session.cpp', 'shadow_run.cpp', 'sizing_run.cpp',
-    'spool.cpp', 'step_filter.cpp', 'timeline.cpp', 'trace_feed.cpp', 'trace_roles.cpp'))
+    'spool.cpp', 'step_filter.cpp', 'timeline.cpp', 'trace_feed.cpp', 'trace_roles.cpp', 'verdict.cpp'))
 replay_lib = static_library('replay', replay_units,
   include_directories: pure, implicit_include_directories: false,
   dependencies: [core_dep, wire_dep, plan_dep, budget_dep, decision_dep, json_dep])

@@ -39,7 +39,7 @@ using ByWorkerAndRank = std::unordered_map<std::string, std::unordered_map<std::
 
 class ModelScore {
 public:
-    // Call this with each event before the planner takes it.
+    // Call this with each event before the planner takes it. Scraped engines show no single passes.
     void take(const plan::Planner&, const Event&);
     [[nodiscard]] const PerRole<ModelErrors>& errors() const { return errors_; }
 
@@ -55,6 +55,21 @@ struct TypicalAndPeak {
     double peak = 0.0;
 };
 
+// A recording needs requests for this long after its warm-up.
+inline constexpr Seconds min_sized_span{5.0};
+
+// What is missing for a role to be sized.
+enum class Lack : std::uint8_t {
+    reports,
+    load,
+    latency_targets,
+    default_policy,
+    time,
+    small_batches,
+    passes
+};
+
+// The capacity, the load and the counts are empty if something lacks, or if a target is unreachable.
 struct RoleSizing {
     std::optional<double> engine_rps;  // of one replica at the targets
     std::optional<Bottleneck> bottleneck;
@@ -65,23 +80,35 @@ struct RoleSizing {
     // Set if even an idle replica misses the target.
     std::optional<Millis> best_reachable_ttft;
     std::optional<Millis> best_reachable_itl;
+    std::optional<double> long_prompt_share;  // set if too many prompts miss it on an idle replica
+    std::optional<Lack> lack;
+    std::string cause;  // of Lack::passes, if the planner names one
+
+    [[nodiscard]] bool unreachable() const {
+        return best_reachable_ttft || best_reachable_itl || long_prompt_share;
+    }
 };
 
 struct Sizing {
     Mode mode{};
     Millis ttft{};
     Millis itl{};
-    bool pipeline = false;
-    TimePoint from{};  // the part of the recording that was sized
+    bool has_targets = false;  // threshold targets have no model either
+    TimePoint from{};          // the part of the recording that was sized
     TimePoint to{};
     PerRole<RoleSizing> role;
     PerRole<ModelErrors> errors;
 };
 
-// Fills the event with the given index. Events are in time order. Returns false at the end, or to cancel.
+// Fills the event with the given index. Events are in time order, and are read from the first one on.
+// Returns false at the end, or to cancel.
 using EventSource = std::function<bool(std::size_t, Event&)>;
 
+// Why a tick has measured no load, with the remedy. Empty if it names no cause.
+using CauseText = std::function<std::string(const Stages&)>;
+
 // `trained` has run over the same events. It provides the settings and the first samples.
-[[nodiscard]] Sizing size_fleet(const plan::Planner& trained, const ModelScore&, const EventSource&);
+[[nodiscard]] Sizing size_fleet(const plan::Planner& trained, const ModelScore&, const EventSource&,
+                                const CauseText& = {});
 
 }  // namespace dynaplan::replay

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "app/cli/replay/command_replay_job.hpp"
+#include "app/cli/replay/command_replay_verdict.hpp"
 #include "app/cli/replay/report_files.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/input/journal_files.hpp"
@@ -17,6 +18,7 @@
 #include "app/version.hpp"
 #include "core/plural.hpp"
 #include "core/text.hpp"
+#include "replay/budget_player.hpp"
 #include "schedule/calendar.hpp"
 #include "wire/base/date_time.hpp"
 
@@ -101,6 +103,33 @@ std::string check_journal(const ReplayJob& job) {
     return {};
 }
 
+// Whether the inputs are recordings of a fleet.
+bool can_be_sized(const ReplayJob& job) {
+    return has_kind(job, InputKind::trace) || (has_kind(job, InputKind::journal) && !is_budget_journal(job));
+}
+
+// Empty when the inputs can follow each option.
+std::string check_options(const ReplayJob& job) {
+    if (job.allowed.any() && !can_be_sized(job))
+        return "--max-replicas needs an FPM trace or the journal of a model; for a step-protocol file, first "
+               "write a journal with --journal";
+    if (job.options.with_policy && (has_kind(job, InputKind::core_scenario) || is_budget_journal(job)))
+        return "a core scenario and the journal of a shared budget replay only with their own settings; "
+               "remove "
+               "--set, --config and the like";
+    return {};
+}
+
+// To standard error, unless the run was only to verify a journal.
+void tell_verdict(const ReplayJob& job, bool verified) {
+    if (!job.verdict || job.verdict->ok() || !job.problems.empty() || job.stopped) return;
+    if (job.options.asks_for_sizing) {
+        tell_lines("replay: ", {job.verdict->message});
+    } else if (!verified && job.policy == "pipeline") {
+        tell_lines("warning: ", {job.verdict->message});
+    }
+}
+
 void run_kind(ReplayJob& job, JournalOut& journal) {
     if (has_kind(job, InputKind::journal)) {
         job.kind = "journal";
@@ -169,25 +198,50 @@ int ReplayJob::code() const {
     if (usage_error != 0) return usage_error;
     if (!differences.empty()) return exit_code::diverged;
     if (stopped) return exit_code::interrupted;
-    return problems.empty() ? exit_code::done : exit_code::failed;
+    if (!problems.empty()) return exit_code::failed;
+    if (!options.asks_for_sizing || !verdict || verdict->ok()) return exit_code::done;
+    return verdict->kind == replay::VerdictKind::incomplete ? exit_code::failed : exit_code::check_failed;
+}
+
+ReplayJob ReplayJob::baseline(const ReplayOptions& its_options) const {
+    ReplayJob job{its_options};
+    job.roles = roles;
+    job.assume = assume;
+    job.is_baseline = true;
+    return job;
+}
+
+void ReplayJob::compare_with(const ReplayJob& baseline, std::size_t own_from) {
+    if (interrupted()) return;
+    if (baseline.usage_error != 0 || baseline.mode != mode) {
+        warnings.push_back("decisions are not compared: without the given settings, " +
+                           (baseline.problems.empty() ? "the mode differs" : baseline.problems.back()));
+        return;
+    }
+    const std::vector<replay::DecisionRow> own{
+        report.decisions().begin() + static_cast<std::ptrdiff_t>(own_from), report.decisions().end()};
+    const auto found = replay::differences_between(baseline.report.decisions(), own, baseline.report.last());
+    if (!decision_differences) decision_differences.emplace();
+    decision_differences->insert(decision_differences->end(), found.begin(), found.end());
 }
 
 void ReplayJob::damaged(const std::string& path, const std::vector<wire::TraceDamage>& first,
                         std::uint64_t count) {
-    for (const wire::TraceDamage& d : first) {
-        const bool torn =
-            d.kind == wire::TraceDamageKind::cut_member || d.kind == wire::TraceDamageKind::cut_line;
-        (torn ? warnings : problems).push_back(damage_line(path, d));
-    }
+    for (const wire::TraceDamage& d : first) problem(damage_line(path, d));
     if (count > first.size()) problem(path + ": " + pluralized(count - first.size(), "more corrupt section"));
 }
 
 void ReplayJob::refuse(const std::string& why) {
+    if (is_baseline) return static_cast<void>(accept({why}));
     usage_error = tell_failure("replay", why, interrupted() ? exit_code::interrupted : exit_code::usage);
 }
 
 bool ReplayJob::accept(const std::vector<std::string>& config_problems) {
-    tell_lines("", config_problems);
+    if (is_baseline) {
+        problems.insert(problems.end(), config_problems.begin(), config_problems.end());
+    } else {
+        tell_lines("", config_problems);
+    }
     if (!config_problems.empty()) usage_error = exit_code::usage;
     return config_problems.empty();
 }
@@ -207,7 +261,16 @@ double ReplayJob::fpms_per_second() const {
 }
 
 ConfigRequest request_for(const ReplayJob& job, bool traffic_source) {
-    return job.options.flags.request(process_environment(), traffic_source);
+    ConfigRequest request = job.options.flags.request(process_environment(), traffic_source);
+    std::erase_if(request.overrides, [&job](const Override& o) {
+        return job.is_baseline && (o.flag == "--set" || o.flag == "--preset") && o.field != "mode";
+    });
+    return request;
+}
+
+bool is_budget_journal(const ReplayJob& job) {
+    return std::ranges::any_of(
+        job.inputs, [](const InputFile& input) { return replay::is_budget_journal(input.head()); });
 }
 
 std::optional<LoadedConfig> load_for(ReplayJob& job, const ConfigRequest& request) {
@@ -304,6 +367,8 @@ std::optional<TimePoint> time_of(const std::string& text) {
 int run_replay(ReplayOptions options) {
     ReplayJob job{options};
     if (const std::string wrong = read_roles(options.roles, job.roles); !wrong.empty()) return usage(wrong);
+    if (const std::string wrong = read_allowed_replicas(options.max_replicas, job.allowed); !wrong.empty())
+        return usage(wrong);
     if (options.assume && *options.assume == "never") job.assume = replay::Assume::nothing;
     if (options.explain) {
         const auto at = time_of(*options.explain);
@@ -334,6 +399,7 @@ int run_replay(ReplayOptions options) {
         return job.code();
     }
 
+    if (const std::string wrong = check_options(job); !wrong.empty()) return usage(wrong);
     const bool verified = has_kind(job, InputKind::journal) && !is_new_run(job);
     std::optional<ReportedJournal> reported;
     if (!verified) reported.emplace(options);
@@ -353,6 +419,7 @@ int run_replay(ReplayOptions options) {
     run_kind(job, journal);
     job.run_time = std::chrono::steady_clock::now() - began - job.read_time;
     job.stopped = interrupted();
+    if (job.usage_error == 0 && can_be_sized(job)) add_verdict(job);
     journal.finish();
     if (effects) write_effects(job, *effects);
     if (job.usage_error != 0) return job.code();
@@ -364,6 +431,7 @@ int run_replay(ReplayOptions options) {
     print_output(options.json ? render_json(job) : render_text(job));
     tell_lines("warning: ", job.warnings);
     tell_lines("replay: ", job.problems);
+    tell_verdict(job, verified);
     return job.code();
 }
 

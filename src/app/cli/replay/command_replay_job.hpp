@@ -14,16 +14,14 @@
 #include "app/config/config_load.hpp"
 #include "app/input/files.hpp"
 #include "app/input/warm_up.hpp"
+#include "replay/decision_differences.hpp"
 #include "replay/refusals.hpp"
 #include "replay/run_report.hpp"
 #include "replay/scenario_player.hpp"
 #include "replay/session.hpp"
 #include "replay/shadow_run.hpp"
 #include "replay/trace_roles.hpp"
-
-namespace dynaplan::replay {
-struct Sizing;
-}
+#include "replay/verdict.hpp"
 
 namespace dynaplan::app {
 
@@ -42,18 +40,26 @@ struct ReplayJob {
     std::vector<InputFile> inputs;
     replay::RoleTable roles;
     replay::Assume assume = replay::Assume::acknowledged;
+    replay::AllowedReplicas allowed;
+    bool is_baseline = false;  // see baseline()
 
     // Results.
     std::string kind;
     replay::RunReport report;
     replay::Refusals refusals;
-    std::vector<std::string> notes;     // inferred values and the like
-    std::vector<std::string> warnings;  // exit code stays 0
-    std::vector<std::string> problems;  // exit code 1
+    std::vector<std::string> notes;      // inferred values and the like
+    std::vector<std::string> warnings;   // exit code stays 0
+    std::vector<std::string> problems;   // exit code 1
+    std::vector<std::string> omissions;  // what else is missing from the recording; it rules out a verdict
     std::vector<Difference> differences;
+    // What the given settings change, if there is a baseline. These do not change the exit code.
+    std::optional<std::vector<replay::DecisionDifference>> decision_differences;
     // Set if a journal has another policy revision. These do not change the exit code.
     std::optional<std::vector<replay::ChangedDecision>> changed_decisions;
-    std::shared_ptr<const replay::Sizing> sizing;  // of FPM traces
+    replay::ModelScore score;
+    // Of traces and journals.
+    std::shared_ptr<const replay::Sizing> sizing;
+    std::optional<replay::Verdict> verdict;
     std::optional<std::string> policy;
     std::optional<Mode> mode;
     std::optional<std::string> preset;
@@ -68,7 +74,12 @@ struct ReplayJob {
     int usage_error = 0;   // an exit code: nothing was run, and nothing is to be printed
 
     void problem(std::string text) { problems.push_back(std::move(text)); }
-    // Truncation is a warning, and other damage a problem. `first` lists some of `count`.
+    // A job for the same run without --set and --preset. It prints and writes nothing. The mode stays,
+    // because it says what was recorded.
+    [[nodiscard]] ReplayJob baseline(const ReplayOptions&) const;
+    // Adds what this run decided differently, from its decision with the index `own_from` on.
+    void compare_with(const ReplayJob& baseline, std::size_t own_from = 0);
+    // `first` lists some of `count`.
     void damaged(const std::string& path, const std::vector<wire::TraceDamage>& first, std::uint64_t count);
     // Tells why nothing is run.
     void refuse(const std::string& why);
@@ -83,6 +94,8 @@ struct ReplayJob {
 // Loads the configuration that the flags ask for; prints its problems and sets usage_error when it is wrong.
 std::optional<LoadedConfig> load_for(ReplayJob&, const ConfigRequest&);
 ConfigRequest request_for(const ReplayJob&, bool traffic_source);
+// Whether the inputs are the journal of the arbiter that shares a budget.
+bool is_budget_journal(const ReplayJob&);
 // Applies the configured schedules, and the one-off events and clock offset of `first`.
 void follow_schedules(replay::Session&, const AppConfig&, ScheduleSet first = {});
 // What a new planner begins with. An error is one of the configuration.
@@ -110,6 +123,7 @@ void replay_journals_with_policy(ReplayJob&, JournalOut&);
 void replay_steps(ReplayJob&, JournalOut&);
 void replay_core_scenarios(ReplayJob&);
 
+std::string fleet_text(Mode, const replay::DecidedFleet&);
 std::string render_text(const ReplayJob&);
 std::string render_json(const ReplayJob&);
 

@@ -1,6 +1,9 @@
 // The result of a replay for programs: the same as the text, as one JSON object.
+#include <fmt/format.h>
+
 #include "app/cli/replay/command_replay_job.hpp"
 #include "app/cli/replay/command_replay_sizing.hpp"
+#include "app/cli/replay/command_replay_verdict.hpp"
 #include "app/version.hpp"
 #include "explain/explanation.hpp"
 #include "wire/base/json_units.hpp"
@@ -128,6 +131,24 @@ void write_changed_decisions(JsonWriter& w, const std::vector<replay::ChangedDec
     w.end_array();
 }
 
+// An entry of `differences`, with the members that all of them have.
+void write_decision_difference(JsonWriter& w, Mode mode, const replay::DecisionDifference& d) {
+    const auto write_fleet = [&w](std::string_view name, const replay::DecidedFleet& fleet) {
+        w.key(name).begin_object().member_or_null("prefill", count_of(fleet.roles.prefill));
+        w.member_or_null("decode", count_of(fleet.roles.decode));
+        wire::write_pools(w, fleet.pools);
+        w.end_object();
+    };
+    w.begin_object()
+        .member("where", fmt::format("t {:.3f}", seconds_of(d.from)))
+        .member("event", std::string_view{});
+    w.member("recorded", fleet_text(mode, d.before)).member("replayed", fleet_text(mode, d.after));
+    w.member("from_t", seconds_of(d.from)).member("to_t", seconds_of(d.until));
+    write_fleet("before", d.before);
+    write_fleet("after", d.after);
+    w.end_object();
+}
+
 void write_texts(JsonWriter& w, std::string_view name, const std::vector<std::string>& texts) {
     w.key(name).begin_array();
     for (const std::string& text : texts) w.value(std::string_view{text});
@@ -154,12 +175,17 @@ std::string render_json(const ReplayJob& job) {
     }
     write_holds(w, job.report);
     write_summary(w, job);
-    if (job.sizing) write_sizing(w, *job.sizing);
+    if (job.sizing && job.sizing->has_targets) write_sizing(w, *job.sizing);
+    write_verdict(w, job);
     if (job.changed_decisions) write_changed_decisions(w, *job.changed_decisions);
     w.key("differences").begin_array();
     for (const Difference& d : job.differences) {
         w.begin_object().member("where", d.where).member("event", d.event);
         w.member("recorded", d.recorded).member("replayed", d.replayed).end_object();
+    }
+    if (job.decision_differences) {
+        for (const replay::DecisionDifference& d : *job.decision_differences)
+            write_decision_difference(w, job.mode.value_or(Mode::disagg), d);
     }
     w.end_array();
     write_texts(w, "warnings", job.warnings);

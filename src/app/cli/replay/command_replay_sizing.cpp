@@ -34,35 +34,24 @@ std::string range_row(std::string_view label, const std::optional<TypicalAndPeak
                                   decimals, unit));
 }
 
-std::string unreachable_row(std::string_view name, const std::optional<Millis>& best) {
-    if (!best) return "";
-    return row("unreachable",
-               fmt::format("no replica count meets the {} target: an idle replica takes {:.1f} ms", name,
-                           best->count()));
-}
-
-std::string role_text(const replay::Sizing& sizing, Role role) {
+// The verdict says why a capacity is missing.
+std::string role_text(const replay::Sizing& sizing, Role role, TimePoint start) {
     const RoleSizing& s = sizing.role[role];
     std::string out = error_row("without", sizing.errors[role].without_prefill) +
                       error_row("with", sizing.errors[role].with_prefill);
-    if (out.empty()) out = row("model error", "unknown: too few passes");
-    out += unreachable_row("TTFT", s.best_reachable_ttft) + unreachable_row("ITL", s.best_reachable_itl);
-    if (!s.bottleneck) {
-        return out + row("capacity", sizing.pipeline
-                                         ? "unknown: the recording is too short or has too little work"
-                                         : "unknown: only the pipeline policy sizes a recording");
+    if (s.demand_rps || s.load) {
+        out += row("sized on", fmt::format("{:.0f} s to {:.0f} s, without warm-up and drain",
+                                           (sizing.from - start).count(), (sizing.to - start).count()));
     }
-    out += row("sized on", fmt::format("{:.0f} s to {:.0f} s, without warm-up and drain",
-                                       seconds_of(sizing.from), seconds_of(sizing.to)));
-    const std::string rate =
-        s.engine_rps ? fmt::format("{:.2f} requests/s per replica", *s.engine_rps) : "request rate unknown";
-    const bool reachable = !s.best_reachable_ttft && !s.best_reachable_itl;
-    out += row("capacity", fmt::format("{}, limited by {}{}", rate, to_string(*s.bottleneck),
-                                       reachable ? "" : " (at a relaxed target)"));
-    return out + range_row("demand", s.demand_rps, 2, "requests/s") +
+    std::string capacity = s.unreachable() ? "none: a target is unreachable" : "unknown";
+    if (s.bottleneck) {
+        const std::string rate = s.engine_rps ? fmt::format("{:.2f} requests/s per replica", *s.engine_rps)
+                                              : "request rate unknown";
+        capacity = fmt::format("{}, limited by {}", rate, to_string(*s.bottleneck));
+    }
+    return out + row("capacity", capacity) + range_row("demand", s.demand_rps, 2, "requests/s") +
            range_row("load", s.load, 2, "replicas") +
-           range_row("replicas needed", s.needed, 0,
-                     reachable ? "without headroom" : "the target is still missed") +
+           range_row("replicas needed", s.needed, 0, "without headroom") +
            range_row("recommended", s.recommended, 0, "with headroom and forecast");
 }
 
@@ -84,7 +73,7 @@ void write_range(wire::JsonWriter& w, std::string_view name, const std::optional
 
 }  // namespace
 
-std::string sizing_text(const replay::Sizing& sizing) {
+std::string sizing_text(const replay::Sizing& sizing, TimePoint start) {
     const std::string ttft = fmt::format("TTFT {:g} ms", sizing.ttft.count());
     const std::string itl = fmt::format("ITL {:g} ms", sizing.itl.count());
     std::string out;
@@ -93,7 +82,7 @@ std::string sizing_text(const replay::Sizing& sizing) {
         out += sizing.mode == Mode::agg ? fmt::format("\nsizing at {} and {}\n", ttft, itl)
                                         : fmt::format("\nsizing of {} at {}\n", to_string(role),
                                                       role == Role::prefill ? ttft : itl);
-        out += role_text(sizing, role);
+        out += role_text(sizing, role, start);
     }
     return out;
 }
@@ -113,6 +102,7 @@ void write_sizing(wire::JsonWriter& w, const replay::Sizing& sizing) {
         write_range(w, "replicas_needed", s.needed);
         write_range(w, "replicas_recommended", s.recommended);
         w.member("from_t", seconds_of(sizing.from)).member("to_t", seconds_of(sizing.to));
+        w.member_or_null("long_prompt_share", s.long_prompt_share);
         w.member_or_null("best_reachable_ttft_ms", wire::count_of(s.best_reachable_ttft));
         w.member_or_null("best_reachable_itl_ms", wire::count_of(s.best_reachable_itl)).end_object();
     }

@@ -8,7 +8,8 @@
 
 namespace dynaplan::app {
 
-[[nodiscard]] std::string sizing_text(const replay::Sizing&);
+// Times count from `start`.
+[[nodiscard]] std::string sizing_text(const replay::Sizing&, TimePoint start);
 // Writes the member `sizing` of the current object.
 void write_sizing(wire::JsonWriter&, const replay::Sizing&);
 

@@ -13,28 +13,62 @@ namespace dynaplan::app {
 
 namespace {
 
+// The run of one file for one job.
+class StepRun {
+public:
+    StepRun(ReplayJob& job, const std::string& path, JournalOut& journal)
+        : job_{job},
+          journal_{journal},
+          player_{path,
+                  job.assume,
+                  job.report,
+                  job.refusals,
+                  [this](std::string_view text) { return configure(text); },
+                  [this](replay::Session& session, TimePoint first) { begin(session, first); },
+                  temporary_spool()} {}
+    StepRun(const StepRun&) = delete;
+    StepRun& operator=(const StepRun&) = delete;
+
+    // False once the configuration has turned out wrong.
+    bool take(std::string_view line, std::uint64_t number) {
+        if (job_.usage_error != 0) return false;
+        const auto taken = player_.take_line(line, number);
+        return taken || job_.accept({taken.error().message});
+    }
+    [[nodiscard]] const replay::ScenarioPlayer& player() const { return player_; }
+
+private:
+    Result<replay::ScenarioConfig> configure(std::string_view text) {
+        ConfigRequest request = request_for(job_, true);
+        if (!text.empty()) request.config = std::string{text};
+        loaded_ = load_config(request);
+        if (!loaded_.ok()) return failure(fmt::format("{}", fmt::join(loaded_.problems, "; ")));
+        job_.runs_with(loaded_.config.planner);
+        auto warm_up = warm_up_for(job_, loaded_);
+        if (!warm_up) return tl::unexpected{warm_up.error()};
+        past_ = std::move(*warm_up);
+        return replay::ScenarioConfig{loaded_.config.planner, loaded_.config.decisions.coordinator()};
+    }
+    void begin(replay::Session& session, TimePoint first) {
+        if (const auto given = past_.give_to(session.planner()); !given) job_.problem(given.error().message);
+        follow_schedules(session, loaded_.config);
+        journal_.begin(session, header_config(loaded_), first, 0);
+    }
+
+    ReplayJob& job_;
+    JournalOut& journal_;
+    LoadedConfig loaded_;
+    WarmUp past_;
+    replay::ScenarioPlayer player_;
+};
+
 // One file; false when its configuration is wrong.
 bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progress) {
-    std::optional<LoadedConfig> loaded;
-    WarmUp past;
-    const auto configure = [&](std::string_view text) -> Result<replay::ScenarioConfig> {
-        ConfigRequest request = request_for(job, true);
-        if (!text.empty()) request.config = std::string{text};
-        loaded = load_config(request);
-        if (!loaded->ok()) return failure(fmt::format("{}", fmt::join(loaded->problems, "; ")));
-        job.runs_with(loaded->config.planner);
-        auto warm_up = warm_up_for(job, *loaded);
-        if (!warm_up) return tl::unexpected{warm_up.error()};
-        past = std::move(*warm_up);
-        return replay::ScenarioConfig{loaded->config.planner, loaded->config.decisions.coordinator()};
-    };
-    const auto begin = [&](replay::Session& session, TimePoint first) {
-        if (const auto given = past.give_to(session.planner()); !given) job.problem(given.error().message);
-        follow_schedules(session, loaded->config);
-        journal.begin(session, header_config(*loaded), first, 0);
-    };
-    replay::ScenarioPlayer player{input.path(), job.assume, job.report,       job.refusals,
-                                  configure,    begin,      temporary_spool()};
+    const std::size_t decided_before = job.report.decisions().size();
+    StepRun given{job, input.path(), journal};
+    ReplayJob baseline = job.baseline(job.options);
+    JournalOut no_journal{baseline};
+    StepRun plain{baseline, input.path(), no_journal};
 
     // A file of the protocol is read line by line; a line that is longer than the reader's limit is refused.
     using Got = wire::TraceLines::Got;
@@ -48,18 +82,21 @@ bool play(ReplayJob& job, InputFile& input, JournalOut& journal, Progress& progr
             progress.show("replaying " + input.path(), input.done(), input.size());
         } else if (got == Got::too_long) {
             job.refusals.add("too_long", input.path(), lines.number(), "longer than 1 MiB");
-        } else if (const auto taken = player.take_line(lines.text(), lines.number()); !taken) {
-            return job.accept({taken.error().message});
+        } else if (!given.take(lines.text(), lines.number())) {
+            return false;
+        } else if (job.options.with_changes) {
+            plain.take(lines.text(), lines.number());
         }
         journal.flush();
     }
     input.close();
     job.damaged(input.path(), lines.damage(), lines.damages());
-    for (const replay::Miss& miss : player.misses()) {
+    for (const replay::Miss& miss : given.player().misses()) {
         job.differences.push_back({input.path() + ":" + std::to_string(miss.line) + ": expectation failed",
                                    miss.why, miss.expected, miss.found});
     }
-    job.expectations = job.expectations.value_or(0) + player.expectations();
+    job.expectations = job.expectations.value_or(0) + given.player().expectations();
+    if (job.options.with_changes) job.compare_with(baseline, decided_before);
     return true;
 }
 

@@ -252,8 +252,22 @@ void append_changed_decisions(std::string& out, Mode mode,
     }
 }
 
+void append_decision_differences(std::string& out, Mode mode,
+                                 const std::vector<replay::DecisionDifference>& differences) {
+    if (differences.empty()) {
+        out += "\nThe given settings change no decision.\n";
+        return;
+    }
+    out += fmt::format("\nThe given settings change the decisions in {}:\n",
+                       pluralized(differences.size(), "period"));
+    for (const replay::DecisionDifference& d : differences) {
+        out += fmt::format("{:>11} to {}  without them: {}; with them: {}\n", clock_text(d.from),
+                           clock_text(d.until), fleet_text(mode, d.before), fleet_text(mode, d.after));
+    }
+}
+
 void append_sizing(std::string& out, const replay::Sizing& sizing, const RunReport& report) {
-    out += sizing_text(sizing);
+    out += sizing_text(sizing, seconds_of(report.first()) >= live_from_s ? report.first() : TimePoint{});
     for (const Role role : all_roles) {
         std::optional<Replicas> most;
         for (const DecisionRow& row : report.decisions())
@@ -263,7 +277,7 @@ void append_sizing(std::string& out, const replay::Sizing& sizing, const RunRepo
         out +=
             "\nSize the fleet by the recommended count: the decisions in the table differ from it because "
             "they also\n"
-            "react to the warm-up and to short bursts, and the recorded fleet does not follow them.\n";
+            "react to the warm-up, to short bursts and to the state of the recorded fleet.\n";
         return;
     }
 }
@@ -284,13 +298,18 @@ void append_explanation(std::string& out, Mode mode, const ReplayJob& job) {
 
 }  // namespace
 
+std::string fleet_text(Mode mode, const replay::DecidedFleet& fleet) {
+    return target_text(mode, fleet.roles) + (fleet.pools.empty() ? "" : ", " + wire::pools_text(fleet.pools));
+}
+
 std::string render_text(const ReplayJob& job) {
     std::string out;
     const Mode mode = shown_mode(job);
     append_decisions(out, mode, job.report);
     append_holds(out, mode, job.report);
     append_summary(out, job);
-    if (job.sizing) append_sizing(out, *job.sizing, job.report);
+    if (job.decision_differences) append_decision_differences(out, mode, *job.decision_differences);
+    if (job.sizing && job.sizing->has_targets) append_sizing(out, *job.sizing, job.report);
     if (job.changed_decisions) append_changed_decisions(out, mode, *job.changed_decisions);
     append_explanation(out, mode, job);
     for (const Difference& d : job.differences) {
@@ -301,6 +320,8 @@ std::string render_text(const ReplayJob& job) {
         append_block(out, job.expectations ? "got" : "replayed",
                      d.replayed.empty() ? "(nothing)" : d.replayed);
     }
+    if (job.verdict)
+        out += fmt::format("\nverdict ({}): {}\n", to_string(job.verdict->kind), job.verdict->message);
     return out;
 }
 

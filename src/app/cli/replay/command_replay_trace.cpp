@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "app/cli/replay/command_replay_job.hpp"
+#include "app/cli/replay/command_replay_verdict.hpp"
 #include "app/config/config_describe.hpp"
 #include "app/input/request_files.hpp"
 #include "app/input/temporary_spool.hpp"
@@ -13,7 +14,6 @@
 #include "plan/engine_limit.hpp"
 #include "plan/planner_state.hpp"
 #include "replay/recording.hpp"
-#include "replay/sizing_run.hpp"
 #include "replay/timeline.hpp"
 #include "replay/trace_feed.hpp"
 #include "wire/base/json_writer.hpp"
@@ -133,8 +133,8 @@ std::optional<LoadedConfig> settle(ReplayJob& job, const replay::Recording& reco
     return loaded;
 }
 
-void run(const replay::Timeline& timeline, replay::Session& session, replay::ModelScore& score,
-         replay::Recording& recording, JournalOut& journal, Progress& progress) {
+void run(ReplayJob& job, const replay::Timeline& timeline, replay::Session& session, JournalOut& journal) {
+    Progress progress;
     replay::TraceFeed feed{session};
     constexpr std::size_t between_looks = 4096;
     Event event;
@@ -145,27 +145,46 @@ void run(const replay::Timeline& timeline, replay::Session& session, replay::Mod
             journal.flush();
         }
         timeline.event(i, event);
-        score.take(session.planner(), event);
+        if (!job.is_baseline) job.score.take(session.planner(), event);
         if (const auto fed = feed.feed(event); !fed)
-            recording.refusals().add(plan::refusal_cause(session.planner(), event, "step_line"), "", 0,
-                                     fed.error().message);
+            job.refusals.add(plan::refusal_cause(session.planner(), event, "step_line"), "", 0,
+                             fed.error().message);
     }
     // What is due at the very end belongs to the recording.
-    if (const auto fed = feed.finish(); !fed)
-        recording.refusals().add("step_line", "", 0, fed.error().message);
+    if (const auto fed = feed.finish(); !fed) job.refusals.add("step_line", "", 0, fed.error().message);
 }
 
-void add_sizing(ReplayJob& job, const replay::Timeline& timeline, const plan::Planner& planner,
-                const replay::ModelScore& score, Progress& progress) {
-    if (planner.config().easy()) return;  // threshold targets have no model
-    const replay::Sizing sizing = replay::size_fleet(planner, score, [&](std::size_t i, Event& event) {
-        constexpr std::size_t progress_interval = 4096;
-        if (i >= timeline.size() || interrupted()) return false;
-        if (i % progress_interval == 0) progress.show("sizing", i, timeline.size());
-        timeline.event(i, event);
-        return true;
-    });
-    if (!interrupted()) job.sizing = std::make_shared<const replay::Sizing>(sizing);
+void play_timeline(ReplayJob& job, const LoadedConfig& loaded, const replay::Timeline& timeline,
+                   JournalOut& journal) {
+    const auto past = warm_up_for(job, loaded);
+    if (!past) return job.refuse(past.error().message);
+    replay::Session session{loaded.config.planner, job.assume, loaded.config.decisions.coordinator()};
+    follow_schedules(session, loaded.config, {{}, Millis{static_cast<double>(timeline.origin_ms())}});
+    if (const auto given = past->give_to(session.planner()); !given) return job.refuse(given.error().message);
+    Event first;
+    timeline.event(0, first);
+    journal.begin(session, header_config(loaded), first.at, timeline.origin_ms());
+    session.report_to(job.report);
+    run(job, timeline, session, journal);
+    job.policy = plan::StoredState::policy_name(session.planner());
+    if (job.is_baseline) return;
+    const auto source = [&timeline](std::size_t i, Event& event) {
+        if (i < timeline.size()) timeline.event(i, event);
+        return i < timeline.size();
+    };
+    add_sizing(job, session.planner(), source, timeline.size());
+}
+
+// The load of reports that were skipped is missing from the sizing. Those of another role are not wanted.
+void note_skipped_reports(ReplayJob& job) {
+    constexpr double tolerated_share = 0.01;  // within the error of the sizing
+    std::uint64_t skipped = 0;
+    for (const auto& [name, cause] : job.refusals.causes()) {
+        if (!name.starts_with("other_role") && name != "step_line") skipped += cause.count;
+    }
+    if (static_cast<double>(skipped) <= tolerated_share * static_cast<double>(job.report.passes())) return;
+    job.omissions.push_back(fmt::format("{} lines were skipped, and {} used; the summary lists the causes",
+                                        skipped, job.report.passes()));
 }
 
 }  // namespace
@@ -180,32 +199,25 @@ void replay_traces(ReplayJob& job, JournalOut& journal) {
     if (recording.engines().empty()) return job.problem(no_fpms_message(job, recording));
     const auto loaded = settle(job, recording);
     if (!loaded) return;
-    const auto past = warm_up_for(job, *loaded);
-    if (!past) return job.refuse(past.error().message);
     const PlannerConfig& config = loaded->config.planner;
     replay::Timeline timeline{recording, job.roles, config.mode, temporary_spool()};
     job.late = timeline.late();
     if (const auto warning = timeline.unit_warning()) job.warnings.push_back(*warning);
     job.origin_unix_ms = timeline.origin_ms();
     job.report.set_origin(timeline.origin_ms());
-    if (timeline.size() == 0) {
-        job.problem(
-            "nothing to replay: no FPMs match the roles of the configured mode; check mode and --role");
-    } else {
-        replay::Session session{config, job.assume, loaded->config.decisions.coordinator()};
-        follow_schedules(session, loaded->config, {{}, Millis{static_cast<double>(timeline.origin_ms())}});
-        if (const auto given = past->give_to(session.planner()); !given)
-            return job.refuse(given.error().message);
-        Event first;
-        timeline.event(0, first);
-        journal.begin(session, header_config(*loaded), first.at, timeline.origin_ms());
-        session.report_to(job.report);
-        replay::ModelScore score;
-        run(timeline, session, score, recording, journal, progress);
-        job.policy = plan::StoredState::policy_name(session.planner());
-        add_sizing(job, timeline, session.planner(), score, progress);
-    }
     job.refusals = recording.refusals();
+    if (timeline.size() == 0) {
+        return job.problem(
+            "nothing to replay: no FPMs match the roles of the configured mode; check mode and --role");
+    }
+    play_timeline(job, *loaded, timeline, journal);
+    note_skipped_reports(job);
+    if (!job.options.with_changes || job.usage_error != 0) return;
+
+    ReplayJob baseline = job.baseline(job.options);
+    JournalOut no_journal{baseline};
+    if (const auto plain = settle(baseline, recording)) play_timeline(baseline, *plain, timeline, no_journal);
+    job.compare_with(baseline);
 }
 
 }  // namespace dynaplan::app

@@ -24,6 +24,11 @@ void add_replay_command(CLI::App& app, int& exit_code) {
     replay->get_option("--ttft")->group("Options")->type_name("MS")->description("TTFT target; sets ttft");
     replay->get_option("--itl")->group("Options")->type_name("MS")->description("ITL target; sets itl");
     replay
+        ->add_option("--max-replicas", options->max_replicas,
+                     "Fail unless the targets hold on N replicas in all, or of one role (repeatable)")
+        ->type_name("[ROLE=]N")
+        ->allow_extra_args(false);
+    replay
         ->add_option("--role", options->roles,
                      "Role of a component's engines: prefill, decode or agg (repeatable)")
         ->type_name("COMPONENT=ROLE")
@@ -42,10 +47,12 @@ void add_replay_command(CLI::App& app, int& exit_code) {
         ->type_name("TIME");
     replay->add_flag("--json", options->json, "Print JSON");
     replay->footer(
-        "Exit codes: 0 done, 1 read error, 2 invalid usage, 3 diverged, 130 interrupted.\n"
+        "Exit codes: 0 done, 1 read error, 2 invalid usage, 3 diverged, 5 failed check, 130 interrupted.\n"
+        "With --ttft, --itl or --max-replicas, the check fails unless the targets are known to hold.\n"
         "Examples:\n"
         "  dynaplan replay 'fpm.*.jsonl.gz'                       show what the planner would decide\n"
         "  dynaplan replay trace.jsonl --ttft 2000 --itl 20       size a fleet for these targets\n"
+        "  dynaplan replay journal --itl 20 --max-replicas 4      check that 4 replicas are enough\n"
         "  dynaplan replay trace.jsonl --config planner.yaml --set itl=40\n"
         "  dynaplan replay trace.jsonl --journal run.journal      save the run\n"
         "  dynaplan replay trace.jsonl --report run.html          view the run in a browser\n"
@@ -56,10 +63,13 @@ void add_replay_command(CLI::App& app, int& exit_code) {
         for (const CLI::Option* option : replay->get_options()) {
             const std::string name = option->get_single_name();
             constexpr std::array ours{"FILE",   "role",    "assume", "effects", "journal",
-                                      "report", "explain", "json",   "help"};
+                                      "report", "explain", "json",   "help",    "max-replicas"};
             if (option->count() > 0 && std::find(ours.begin(), ours.end(), name) == ours.end())
                 options->with_policy = true;
         }
+        const auto given = [replay](const char* name) { return replay->count(name) > 0; };
+        options->with_changes = given("--set") || given("--preset");
+        options->asks_for_sizing = given("--ttft") || given("--itl") || given("--max-replicas");
         try {
             exit_code = run_replay(*options);
         } catch (const std::bad_alloc&) {

@@ -24,6 +24,7 @@ void Pipeline::update_survey(const PerRole<Facts>& facts) {
 void Pipeline::survey_targets(TargetSurvey& survey) const {
     survey.ttft = percentiles_of(surveyed_.ttft_ms);
     survey.itl = percentiles_of(surveyed_.itl_ms);
+    survey.itl_guessed = has_decode(config_.mode) && state(Role::decode).meter.cost().guessed;
     std::vector<SurveyedRole> roles;
     for (const Role role : roles_) {
         const std::optional<SurveyedDemand>& demand = surveyed_.demand[role];

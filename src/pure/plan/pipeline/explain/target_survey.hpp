@@ -28,6 +28,7 @@ struct TargetSurvey {
     LatencySummary ttft;
     LatencySummary itl;
     std::vector<TargetOption> options;  // the strictest first; empty until the load is measured
+    bool itl_guessed = false;           // no pass shows that the configured ITL target is within reach
 };
 
 }  // namespace dynaplan::plan
