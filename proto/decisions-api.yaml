@@ -285,7 +285,7 @@ paths:
   /v1/status:
     get:
       summary: Show what the planner does for each deployment
-      description: At the root of a process with `deployments`, this and the next two paths cover all of them.
+      description: At the root of a process with `deployments`, this and the next three paths cover all of them.
       parameters:
         - {name: history, in: query, description: Adds `gpu_history`., schema: {type: string}}
         - {name: shared_gpus, in: query, description: Adds `shared_gpus`., schema: {type: string}}
@@ -295,6 +295,19 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Status'}
+        default: {$ref: '#/components/responses/Refusal'}
+  /v1/engines:
+    get:
+      summary: Compare the pass times, speeds and capacities of the engines
+      description: See docs/concepts/capacity.md#see-each-engine.
+      parameters:
+        - {name: passes, in: query, description: "Adds `passes` and `curve` for up to 8 engines of each role.", schema: {type: string}}
+      responses:
+        "200":
+          description: The engines of each deployment, by role.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/EngineComparison'}
         default: {$ref: '#/components/responses/Refusal'}
   /v1/usage:
     get:
@@ -814,6 +827,80 @@ components:
               itl_ms: {type: number}
               replicas: {type: object, additionalProperties: {type: integer}}
               peak_replicas: {type: object, additionalProperties: {type: integer}}
+    Figure:
+      type: object
+      nullable: true
+      description: null if it is not known yet, lies far beyond the measured passes, or is contradicted by them.
+      required: [value, measured]
+      additionalProperties: false
+      properties:
+        value: {type: number}
+        measured: {type: boolean, description: False for an estimate that no measured pass confirms.}
+    PassScale:
+      type: object
+      description: The passes at which the engines are compared.
+      required: [unit, batches, note]
+      additionalProperties: false
+      properties:
+        unit: {type: string, enum: [requests, prompt_tokens]}
+        batches: {type: array, items: {type: number}, description: Ascending. Empty until such a pass has been measured.}
+        usual_pass:
+          type: object
+          description: The pass at the median batch. A decode pass grows in all three numbers, and a prefill pass only in its prompt tokens.
+          required: [requests, kv_tokens, prompt_tokens]
+          properties: {requests: {type: number}, kv_tokens: {type: number}, prompt_tokens: {type: number}}
+        note: {type: string}
+    PassTimes:
+      type: object
+      required: [largest_batch, pass_ms]
+      additionalProperties: false
+      properties:
+        largest_batch:
+          type: integer
+          nullable: true
+          description: Since the planner started, or among the passes that it stored. Of a scraped engine, the largest mean between two scrapes.
+        pass_ms: {type: array, items: {$ref: '#/components/schemas/Figure'}, description: For each of the scale's `batches`.}
+        passes: &pass_points {type: array, description: "[batch, ms], ascending.", items: {type: array, items: {type: number}}}
+        curve: *pass_points
+    ComparedEngines:
+      type: object
+      required: [scales, engines, note]
+      additionalProperties: false
+      properties:
+        scales:
+          type: object
+          description: Aggregated engines that send FPMs have both, and their speeds are compared on `decode`.
+          properties: {prefill: {$ref: '#/components/schemas/PassScale'}, decode: {$ref: '#/components/schemas/PassScale'}}
+        engines:
+          type: array
+          description: The slowest first, and those of unknown speed last.
+          items:
+            type: object
+            required: [worker_id, dp_rank, silent, speed, capacity_rps]
+            additionalProperties: false
+            properties:
+              worker_id: {type: string}
+              dp_rank: {type: integer}
+              pool: {type: string}
+              silent: {type: boolean, description: "It has stopped reporting, so it has no speed or capacity."}
+              speed: {allOf: [{$ref: '#/components/schemas/Figure'}], description: The median engine's pass time over its own.}
+              capacity_rps: {allOf: [{$ref: '#/components/schemas/Figure'}], description: 0 if it misses a target even when idle.}
+              bottleneck: {type: string, enum: [compute, itl, ttft, sequences, kv_cache]}
+              prefill: {$ref: '#/components/schemas/PassTimes'}
+              decode: {$ref: '#/components/schemas/PassTimes'}
+        note: {type: string, description: Why figures are missing.}
+    EngineComparison:
+      type: object
+      required: [deployments]
+      properties:
+        deployments:
+          type: array
+          items:
+            type: object
+            required: [name, roles]
+            properties:
+              name: {type: string}
+              roles: {type: object, additionalProperties: {$ref: '#/components/schemas/ComparedEngines'}}
     Status:
       type: object
       required: [now, deployments]

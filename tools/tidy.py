@@ -103,7 +103,7 @@ SUBFOLDER_USES: dict[str, dict[str, set[str]]] = {
     },
 }
 # Subfolders may include the headers directly in their layer. In these layers, they may include only the listed ones.
-SHARED_WITH_SUBFOLDERS: dict[str, set[str]] = {"plan": {"scaling_policy.hpp"}, "forecast": set()}
+SHARED_WITH_SUBFOLDERS: dict[str, set[str]] = {"plan": {"engine_survey.hpp", "scaling_policy.hpp"}, "forecast": set()}
 
 # Pure code has no clock, no I/O, no threads, no log, no randomness, and nothing that depends on the locale.
 BANNED_INCLUDES = re.compile(

@@ -59,6 +59,7 @@ app_cli_src = files(
   'cli/forecast/command_forecast.cpp',
   'cli/live/command_publish.cpp', 'cli/live/command_record.cpp', 'cli/live/command_serve.cpp', 'cli/live/publish_outlet.cpp',
   'cli/operate/command_pause.cpp', 'cli/operate/command_status.cpp', 'cli/operate/command_usage.cpp', 'cli/operate/command_forget.cpp',
+  'cli/operate/engine_text.cpp',
   'cli/operate/node_text.cpp', 'cli/operate/planner_client.cpp', 'cli/operate/text_table.cpp', 'cli/operate/command_decisions_list.cpp',
   'cli/profile/command_profile.cpp', 'cli/profile/profile_answers.cpp',
   'cli/replay/command_replay.cpp', 'cli/replay/command_replay_core.cpp', 'cli/replay/command_replay_journal.cpp',

@@ -15,6 +15,8 @@ test('history in a browser', find_program('python3'), suite: 'integration', time
   args: [files('history_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
 test('targets in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
   args: [files('targets_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
+test('engines in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: dynaplan,
+  args: [files('engines_test.py'), dynaplan, meson.project_build_root() / 'pictures'])
 test('first screen in a browser', find_program('python3'), suite: 'integration', timeout: 300, depends: [dynaplan, make_recording],
   args: [files('first_screen_test.py'), dynaplan, make_recording, meson.project_build_root() / 'pictures'])
 test('on call in a browser', find_program('python3'), suite: 'integration', timeout: 900, depends: dynaplan,

@@ -242,6 +242,7 @@ class Contract(LiveCase):
         self.expect(503, self.planner(NOWHERE, "--set", f"journal.dir={self.folder}/journal2"), "PUT", "/v1/pause", {})
         self.assertEqual(len(self.expect(200, planner, "GET", "/v1/usage?last=2h&hourly")["deployments"][0]["hourly"]), 3)
         self.expect(400, planner, "GET", "/v1/usage?last=401d")
+        self.assertEqual(self.expect(200, planner, "GET", "/v1/engines?passes")["deployments"][0]["roles"]["decode"]["engines"], [])
         self.assertIn("left out", self.expect(200, planner, "POST", "/v1/forget", {"next": "2h"})["deployments"][0]["message"])
         for body in {"next": 7200}, {"until": "now"}, b"[":
             self.expect(422, planner, "POST", "/v1/forget", body)

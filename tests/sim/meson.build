@@ -28,6 +28,8 @@ test('shared budget, many runs', loops_test, args: '--source-file=*/shared_budge
   suite: ['sim', 'long', 'long-models'], timeout: 900)
 targets_test = executable('targets_test', 'targets_test.cpp', include_directories: include_directories('..'), dependencies: [trial_dep, explain_dep, test_dep])
 test('targets', targets_test, suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 900)
+test('engine comparison', executable('engine_comparison_test', 'engine_comparison_test.cpp', include_directories: include_directories('..'),
+  dependencies: [trial_dep, engines_dep, report_dep, test_dep]), suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 600)
 liveness_test = executable('liveness_test', 'liveness/liveness_test.cpp',
   dependencies: [liveness_dep, explain_dep, test_dep])
 test('liveness', liveness_test, env: {'LIVENESS_SEEDS': sanitized ? '12' : '30'}, suite: 'sim', timeout: 300)

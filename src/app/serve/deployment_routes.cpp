@@ -115,9 +115,9 @@ void DeploymentRoutes::add_operators(const ServedDeployment::Parts& parts,
         write_models(w, models_);
         write_teams(w, deployments_, models_, seats_, nodes_);
     };
-    add_operator_routes(
-        add, {io_, parts.ledgers, running, write_process, [this] { return unreached_models(models_); },
-              &shared_gpus_, journal_dir, &nodes_});
+    add_operator_routes(add,
+                        {io_, parts.ledgers, texts_, running, write_process,
+                         [this] { return unreached_models(models_); }, &shared_gpus_, journal_dir, &nodes_});
 }
 
 void DeploymentRoutes::observe_gpus() {
@@ -169,8 +169,9 @@ LiveHttp::Handles DeploymentRoutes::handles() {
 
 void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest request, net::Reply reply) {
     const auto choices = [this] { return boost::algorithm::join(names(), ", "); };
-    const auto of_root = {"/v1/deployments", "/v1/min-endpoints", "/v1/status", "/v1/usage",
-                          "/v1/pause",       "/v1/history",       "/v1/forget", "/v1/batch/lease"};
+    const auto of_root = {"/v1/deployments", "/v1/min-endpoints", "/v1/status",
+                          "/v1/usage",       "/v1/pause",         "/v1/history",
+                          "/v1/forget",      "/v1/batch/lease",   "/v1/engines"};
     if (&root == &all_ && request.path.starts_with("/v1/") &&
         std::ranges::count(of_root, request.path) == 0) {
         return reply.answer(net::error_response(404,

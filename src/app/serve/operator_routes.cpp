@@ -17,6 +17,8 @@
 #include "app/usage/stored_usage.hpp"
 #include "core/text.hpp"
 #include "net/http/http_status.hpp"
+#include "net/http/shared_answer.hpp"
+#include "report/engine_comparison_json.hpp"
 #include "runtime/api/lease_route.hpp"
 #include "wire/base/json_nearest.hpp"
 
@@ -45,6 +47,25 @@ net::HttpResponse status_response(const OperatorScope& scope, const net::HttpReq
     }
     w.end_array().end_object();
     return response;
+}
+
+// Comparing a large fleet takes longer than the loop may stand still, so the loop only copies what it knows.
+std::shared_ptr<net::SharedAnswer> engines_answer(const OperatorScope& scope, bool charts) {
+    return std::make_shared<net::SharedAnswer>([scope, charts](net::SharedAnswer::Done done) {
+        std::vector<report::DeploymentSurvey> surveys;
+        for (ServedDeployment* deployment : scope.deployments()) {
+            const runtime::Service& service = deployment->service();
+            surveys.push_back({deployment->display_name(), {}});
+            for (const Role role : roles_in(service.planner().config().mode))
+                surveys.back().roles.push_back(report::survey_role(service.planner(), role, service.now()));
+        }
+        boost::asio::post(
+            scope.texts, [&io = scope.io, charts, surveys = std::move(surveys), done = std::move(done)] {
+                const auto text =
+                    std::make_shared<const std::string>(report::engine_comparison_json(surveys, charts));
+                boost::asio::post(io, [text, done] { done({.body = "", .shared_body = text}); });
+            });
+    });
 }
 
 // A value that is no number is out of every range.
@@ -289,6 +310,11 @@ void add_operator_routes(const AddRoute& add, const OperatorScope& scope) {
     add("GET", "/v1/status", [scope](const auto& request, const auto&, net::Reply reply) {
         reply.answer(status_response(scope, request));
     });
+    add("GET", "/v1/engines",
+        [plain = engines_answer(scope, false), charted = engines_answer(scope, true)](
+            const auto& request, const auto&, net::Reply reply) {
+            (asks_for(request, "passes") ? charted : plain)->add(std::move(reply));
+        });
     add("GET", "/v1/usage",
         [scope, waiting = std::make_shared<int>(0)](const auto& request, const auto&, net::Reply reply) {
             answer_usage(scope, waiting, request, std::move(reply));

@@ -1,6 +1,7 @@
 // The routes that cover one deployment, or all deployments at the root of a process with several:
 //
 //     GET    /v1/status   a row for each
+//     GET    /v1/engines  their engines side by side
 //     GET    /v1/usage    the sums of their ledgers
 //     GET    /v1/history  the past of one of them
 //     PUT    /v1/pause    {"replicas": 4, "duration_s": 7200}
@@ -31,6 +32,7 @@ namespace dynaplan::app {
 struct OperatorScope {
     boost::asio::io_context& io;
     boost::asio::thread_pool& ledgers;
+    boost::asio::thread_pool& texts;
     std::function<std::vector<ServedDeployment*>()> deployments;
     std::function<void(wire::JsonWriter&)> write_process{};  // further members of the status; may be empty
     std::function<Unreached()> unreached{};                  // likewise

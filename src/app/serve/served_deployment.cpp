@@ -146,7 +146,7 @@ Result<void> ServedDeployment::open_api() {
         scale_requests(), config_.deployment.dynamo_namespace});
     condition_watch_.emplace(*service_, around_);
     around_.conditions = [this] { return conditions(); };
-    OperatorScope scope{parts_.io, parts_.ledgers, [this] { return std::vector{this}; }};
+    OperatorScope scope{parts_.io, parts_.ledgers, parts_.texts, [this] { return std::vector{this}; }};
     if (!loaded_.share) scope.nodes = &parts_.nodes;
     add_operator_routes(std::bind_front(&runtime::Api::add_route, &*api_), scope);
     api_->accept_lease_token(name_.empty() ? "default" : name_);

@@ -78,6 +78,15 @@ public:
         return find(engine) == nullptr || own_[number_of(engine)]->audit.trusted();
     }
     [[nodiscard]] std::int64_t engines_untrusted() const { return untrusted_; }
+    // Null until the engine's own fit answers for it.
+    [[nodiscard]] const EngineModel* own_model(EngineIndex engine) const {
+        const Row* row = find(engine);
+        return row != nullptr && row->own_fit ? &own_[number_of(engine)]->model : nullptr;
+    }
+    // KV tokens per request as of the engine's last report; 0 if unknown.
+    [[nodiscard]] double last_context(EngineIndex engine) const {
+        return find(engine) == nullptr ? 0.0 : find(engine)->averages.decode_len.now;
+    }
     // Samples of the engine's own.
     [[nodiscard]] std::int64_t num_observations(EngineIndex engine) const {
         return find(engine) == nullptr ? 0 : own_[number_of(engine)]->model.num_observations();

@@ -17,7 +17,7 @@ plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp',
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp',
   'pipeline/measure/meter_latency.cpp', 'pipeline/measure/meter_pools.cpp', 'pipeline/measure/pool_speeds.cpp',
-  'pipeline/measure/recent_values.cpp', 'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
+  'pipeline/measure/recent_values.cpp', 'pipeline/measure/meter_survey.cpp', 'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
 plan_sources += files('pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp',
   'pipeline/demand/forecast_error.cpp',
   'pipeline/demand/last_load.cpp', 'pipeline/demand/traffic.cpp')

@@ -21,6 +21,7 @@
 namespace dynaplan::plan {
 
 class DemandForecast;
+struct EngineSurvey;
 struct TargetSurvey;
 
 // The pass-time model of a role.
@@ -115,6 +116,8 @@ public:
     // The predicted time of a pass on one engine, or on a typical engine of the role.
     [[nodiscard]] virtual std::optional<Seconds> predict(Role, std::optional<EngineIndex>,
                                                          const ScheduledRequests&) const = 0;
+    // Fills in what the policy has learned about an engine that has reported.
+    virtual void survey_engine(Role, EngineIndex, EngineSurvey&) const = 0;
     // Fills in what the policy knows for a choice of latency targets.
     virtual void survey_targets(TargetSurvey&) const {}
 

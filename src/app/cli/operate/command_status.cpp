@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "app/cli/commands.hpp"
+#include "app/cli/operate/engine_text.hpp"
 #include "app/cli/operate/node_text.hpp"
 #include "app/cli/operate/planner_client.hpp"
 #include "app/cli/operate/text_table.hpp"
@@ -179,7 +180,8 @@ std::string targets_text(const nlohmann::ordered_json& row, bool always) {
 }
 
 int print_status(const StatusOptions& options) {
-    const PlannerAnswer status = call_planner(options.target, "GET", "/v1/status");
+    const PlannerAnswer status =
+        call_planner(options.target, "GET", options.engines ? "/v1/engines" : "/v1/status");
     const bool repaints = options.watch && !options.json && ::isatty(STDOUT_FILENO) == 1;
     if (repaints) print_output("\x1b[H\x1b[2J");
     if (!status) return tell_failure("status", status.error().message, status.error().exit_code);
@@ -187,7 +189,7 @@ int print_status(const StatusOptions& options) {
         print_output(status->dump() + '\n');
         return exit_code::done;
     }
-    std::string text = status_text(*status);
+    std::string text = options.engines ? engines_text(*status) : status_text(*status);
     for (const auto& row : status->at("deployments")) text += targets_text(row, options.targets);
     print_output(text + (options.watch && !repaints ? "\n" : ""));
     return exit_code::done;

@@ -10,6 +10,7 @@ struct StatusOptions {
     bool json = false;
     bool watch = false;
     bool targets = false;
+    bool engines = false;
 };
 
 int run_status(const StatusOptions&);

@@ -213,10 +213,13 @@ void add_status_command(CLI::App& app, int& exit_code) {
     CLI::App* command = app.add_subcommand("status", "Show what a running planner does for each model");
     const auto options = std::make_shared<StatusOptions>();
     options->target.add_to(*command);
-    command->add_flag("--json", options->json, "Print the answer of /v1/status as one line");
+    command->add_flag("--json", options->json, "Print the answer of /v1/status or /v1/engines as one line");
     command->add_flag("--watch", options->watch, "Print it again every 2 s");
     command->add_flag("--targets", options->targets,
                       "Show latency percentiles, and the replicas that other targets need");
+    command
+        ->add_flag("--engines", options->engines, "Show each engine's pass times, speed and capacity instead")
+        ->excludes("--targets");
     command->footer(
         "READY is ready/desired replicas, and LOAD the replicas that the work fills, as prefill + decode.\n"
         "A ~ marks an estimated attainment.\n"

@@ -11,7 +11,7 @@ import sys
 
 SCRIPTS = ("look.js", "reasons.js", "explain.js", "axis.js", "lines.js", "panels.js", "widgets.js", "table.js", "forecast.js",
            "simulation.js", "pools.js", "folds.js", "report.js", "targets.js", "conditions.js", "requests.js", "status.js",
-           "history.js", "live.js", "costs.js", "overview.js", "nodes.js", "start.js")
+           "history.js", "engines.js", "live.js", "costs.js", "overview.js", "nodes.js", "start.js")
 PLOTLY = "plotly.js-basic-dist-min/plotly-basic.min.js"
 # A compiler need not take longer texts than this.
 PIECE = 16_000

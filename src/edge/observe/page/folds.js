@@ -7,7 +7,7 @@ const FOLDS = [
   {id: 'fold-decisions', title: 'Decisions and holds', about: 'Every decision with its explanation, and when scaling was restricted',
    parts: ['decisions', 'answers', 'holds', 'conclusions']},
   {id: 'fold-cost', title: 'GPUs and cost', about: 'GPUs in use, GPU-hours, cost and saving', parts: ['totals', 'gpus', 'gpu-hours', 'usage']},
-  {id: 'fold-engines', title: 'Engines', about: 'Capacity, sequence lengths, queues and KV cache', parts: ['capacity', 'lengths', 'waiting', 'kv']},
+  {id: 'fold-engines', title: 'Engines', about: 'Pass times, capacity, sequence lengths, queues and KV cache', parts: ['capacity', 'lengths', 'waiting', 'kv']},
   {id: 'fold-model', title: 'Performance model', about: 'How well the planner predicts the engines',
    parts: ['corrections', 'audit', 'model-prefill', 'model-decode']},
 ];

@@ -27,6 +27,7 @@ class Live {
     this.stopped = null;  // while the model does not run: {record, now} from the root's /v1/status
     this.error = '';  // why the newest data are missing
     this.past = new HistoryView(() => this.paused);
+    this.engines = new EngineView(() => this.paused);
     this.heard = Date.now();
     this.connected = false;
     this.paused = false;
@@ -103,6 +104,7 @@ class Live {
     if (!this.wanted || this.asking || document.hidden) return;
     this.asking = true;
     this.wanted = false;
+    this.engines.refresh();
     const [run, status] = await Promise.all([askPlanner('v1/run'), askPlanner('v1/status')]);
     this.asking = false;
     this.row = status.data?.deployments[0] ?? null;
@@ -194,6 +196,7 @@ class Live {
     if (this.data) writeRecentDecisions(new Run(this.data), this.earlier.decisions);
     this.past.redraw();
     this.redrawUsage();
+    this.engines.redraw();
     if (this.report && !this.past.period) this.report.redraw();
   }
 }

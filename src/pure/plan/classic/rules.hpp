@@ -71,6 +71,7 @@ public:
     [[nodiscard]] std::uint32_t revision() const override { return 2; }
     [[nodiscard]] ModelSummary model_summary(Role) const override;
     [[nodiscard]] EngineSummary engine_summary(Role, EngineIndex) const override;
+    void survey_engine(Role, EngineIndex, EngineSurvey&) const override;
     [[nodiscard]] std::vector<ForwardPass> samples(Role) const override;
     [[nodiscard]] std::optional<Seconds> predict(Role, std::optional<EngineIndex>,
                                                  const ScheduledRequests&) const override;

@@ -1,5 +1,8 @@
 // Views of the classic policy's models, and its checkpoint sections.
+#include <cmath>
+
 #include "plan/classic/rules.hpp"
+#include "plan/engine_survey.hpp"
 
 namespace dynaplan::plan {
 
@@ -43,6 +46,26 @@ std::optional<Seconds> Rules::predict(Role role, std::optional<EngineIndex> engi
     ForwardPass pass;
     pass.scheduled = scheduled;
     return Seconds{models.fleet().predict(fit, pass)};
+}
+
+void Rules::survey_engine(Role role, EngineIndex engine, EngineSurvey& survey) const {
+    const model::EngineModel* own = models_[role].own_model(engine);
+    if (own == nullptr) return;
+    const double context = models_[role].last_context(engine);
+    own->regression().store().each_by_bucket([&](std::uint32_t, const model::SampleStore::Sample& sample) {
+        const auto first = static_cast<double>(sample.x[0]);
+        const auto kv = static_cast<double>(sample.x[1]);
+        // Samples of aggregated engines do not record the batch size.
+        const double batch = context > 0.0 ? std::round(kv / context) : 0.0;
+        survey.passes.push_back({own->kind() == model::ModelKind::decode
+                                     ? model::PassShape{0.0, 0.0, first, kv}
+                                     : model::PassShape{first, 0.0, batch, kv},
+                                 sample.wall});
+    });
+    survey.pass_time = [fit = models_[role].fit(engine), kind = own->kind()](const model::PassShape& shape) {
+        const double first = kind == model::ModelKind::decode ? shape.batch : shape.tokens;
+        return fit.accepted() ? std::optional{Seconds{fit(first, shape.kv)}} : std::nullopt;
+    };
 }
 
 template <class Archive>

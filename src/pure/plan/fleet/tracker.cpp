@@ -182,6 +182,9 @@ Tracker::Report Tracker::observe(Role role, const Fpm& fpm, TimePoint now) {
     } else if (advanced) {
         entry.stalled_since.reset();
     }
+    PerRole<std::int64_t>& largest = entry.largest_batch;
+    largest.prefill = std::max(largest.prefill, fpm.pass.scheduled.sum_prefill_tokens);
+    largest.decode = std::max(largest.decode, fpm.pass.scheduled.num_decode_requests);
     e.pass = fpm.pass;
     return {&e, repeated, first};
 }

@@ -67,6 +67,10 @@ public:
     [[nodiscard]] std::optional<TimePoint> stalled_since(Role role, EngineIndex engine) const {
         return roles_[role].entries[number_of(engine)].stalled_since;
     }
+    // The most prompt tokens and the most decode requests in one of its passes, since the state was loaded.
+    [[nodiscard]] const PerRole<std::int64_t>& largest_batch(Role role, EngineIndex engine) const {
+        return roles_[role].entries[number_of(engine)].largest_batch;
+    }
     [[nodiscard]] EngineKey key_of(Role, std::size_t position) const;
     // Distinct workers that have reported and not been forgotten.
     [[nodiscard]] std::int64_t workers(Role role) const { return roles_[role].workers; }
@@ -104,6 +108,7 @@ private:
         std::uint32_t position = not_reported;  // in `reported`
         Capabilities capabilities;
         std::optional<TimePoint> stalled_since;  // not stored, since no step reads it
+        PerRole<std::int64_t> largest_batch{};   // likewise
         template <class Archive>
         void archive(Archive& a) {
             a(known, joined, counts_from, key, worker, position, capabilities);

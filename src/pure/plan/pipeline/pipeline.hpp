@@ -75,6 +75,7 @@ public:
     [[nodiscard]] std::vector<ForwardPass> samples(Role) const override;
     [[nodiscard]] std::optional<Seconds> predict(Role, std::optional<EngineIndex>,
                                                  const ScheduledRequests&) const override;
+    void survey_engine(Role, EngineIndex, EngineSurvey&) const override;
     void survey_targets(TargetSurvey&) const override;
     void save(PolicySection, StateWriter&) override;
     void load(PolicySection, StateReader&) override;

@@ -21,6 +21,11 @@ void Pipeline::update_survey(const PerRole<Facts>& facts) {
             surveyed_demand(facts[role], state(role).meter.cost(), state(role).demand.highest_load());
 }
 
+void Pipeline::survey_engine(Role role, EngineIndex engine, EngineSurvey& survey) const {
+    state(role).meter.survey(engine, survey);
+    if (survey.capacity) survey.capacity->rps *= advice(role).request_scale;
+}
+
 void Pipeline::survey_targets(TargetSurvey& survey) const {
     survey.ttft = percentiles_of(surveyed_.ttft_ms);
     survey.itl = percentiles_of(surveyed_.itl_ms);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/config.hpp"
+#include "plan/engine_survey.hpp"
 #include "plan/pipeline/measure/batch_limits.hpp"
 #include "plan/pipeline/measure/in_flight.hpp"
 #include "plan/pipeline/measure/largest_batch.hpp"
@@ -109,6 +110,7 @@ public:
     [[nodiscard]] Cost cost_under(const Targets&) const;
     // The cost of requests of these lengths by the model alone.
     [[nodiscard]] Cost predicted_cost(double isl, double osl) const;
+    void survey(EngineIndex, EngineSurvey&) const;
     [[nodiscard]] model::FleetPassModel& model() { return model_; }
     [[nodiscard]] const model::FleetPassModel& model() const { return model_; }
 
@@ -202,6 +204,8 @@ private:
     void drop_samples_of_other_speed();
     void copy_slowdown(EngineIndex);
     [[nodiscard]] EngineLimits known_limits(const Engine&) const;
+    [[nodiscard]] std::optional<EngineCapacity> capacity_of(const Engine&, const model::PassModel&,
+                                                            double factor) const;
 
     void update_sharing(const Work& mix);
     void update_cost();
