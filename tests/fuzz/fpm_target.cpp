@@ -53,6 +53,8 @@ std::string try_fpm(std::string_view bytes) {
     DecodedFpm general;
     const FpmResult decoded = decode_fpm(bytes, message);
     const FpmResult again = decode_fpm_any_order(bytes, general);
+    if (mistyped_field(bytes).empty() == (!decoded && decoded.error() == FpmError::wrong_type))
+        return "a field is named without wrong_type, or none with it";
     if (name(decoded) != name(again)) return "the paths disagree: " + name(decoded) + " and " + name(again);
     EngineKey key;
     const bool scanned = scan_engine_key(bytes, key);

@@ -13,6 +13,8 @@ FpmIntake::FpmIntake(port::EventSink& sink, port::BusCounts& counts, const port:
 
 std::string_view FpmIntake::take(std::optional<Role> role, std::string_view payload, WorkerName* sender) {
     wire::FpmResult result = wire::decode_fpm(payload, decoded_);
+    if (!result && result.error() == wire::FpmError::wrong_type)
+        counts_.mistyped_field = wire::mistyped_field(payload);
     if (result && sender != nullptr && decoded_.fpm.worker_id.empty())
         decoded_.fpm.worker_id = sender->for_rank(decoded_.fpm.dp_rank);
     if (result) result = wire::admit(decoded_);

@@ -54,6 +54,12 @@ struct BusCounts {
         lag_sum_s += late;
     }
 
+    std::string mistyped_field;  // of the last report that was refused as wrong_type
+    // A cause of `refused`, for people.
+    [[nodiscard]] std::string described(const std::string& cause) const {
+        return cause == "wrong_type" && !mistyped_field.empty() ? cause + " in " + mistyped_field : cause;
+    }
+
     void refuse(std::string_view cause, std::uint64_t n = 1) { add(refused, cause, n); }
     void error(std::string_view cause) { add(errors, cause, 1); }
 

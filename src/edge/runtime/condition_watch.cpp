@@ -78,7 +78,7 @@ std::string ConditionWatch::refused_messages() {
         if (std::exchange(refusals_.counts[cause], count) == count || cause == "other_topic" ||
             cause == "repeated")
             continue;
-        refusals_.cause = cause;
+        refusals_.cause = service_.bus().described(cause);
         refusals_.at = now;
     }
     const Seconds recent = planner.config().policy.engine_silent;

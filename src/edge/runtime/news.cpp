@@ -136,8 +136,8 @@ void News::look_at_refusals(std::vector<NewsLine>& lines) {
     if (logged_refusals_.size() == bus_.refused.size()) return;
     for (const auto& [cause, count] : bus_.refused) {
         if (!logged_refusals_.insert(cause).second) continue;
-        std::string text =
-            fmt::format("bus: rejected a message ({}); dynaplan_fpm_refused_total counts repeats", cause);
+        std::string text = fmt::format(
+            "bus: rejected a message ({}); dynaplan_fpm_refused_total counts repeats", bus_.described(cause));
         if (cause == "empty_worker_id")
             text +=
                 ". If the count keeps rising, set DYN_FPM_WORKER_ID (vLLM) or "

@@ -30,10 +30,17 @@ public:
         out_.has_engine_key = !key_lost_ && key_complete();
         return {};
     }
+    [[nodiscard]] const std::string& mistyped() const { return mistyped_; }
 
 private:
     bool fail(FpmError error) {
         error_ = error;
+        return false;
+    }
+    // Called for the inner field first, then for its block.
+    bool failed_in(std::string_view field) {
+        if (error_ == FpmError::wrong_type)
+            mistyped_ = std::string{field} + (mistyped_.empty() ? "" : ".") + mistyped_;
         return false;
     }
     bool check(Status status) { return status == Status::ok || fail(error_of(status)); }
@@ -99,7 +106,7 @@ private:
                 if (!check(cursor_.skip())) return false;
                 continue;
             }
-            if (!read_value(at)) return false;
+            if (!read_value(at)) return failed_in(name_of(table[at]));
             likely = at + 1;
         }
         return true;
@@ -143,6 +150,7 @@ private:
     MsgpackCursor cursor_;
     DecodedFpm& out_;
     FpmError error_{};
+    std::string mistyped_;
     bool worker_id_seen_ = false;
     bool dp_rank_seen_ = false;
     bool key_lost_ = false;
@@ -157,6 +165,12 @@ FpmResult decode_fpm_any_order(std::string_view message, DecodedFpm& out) {
 FpmResult decode_fpm(std::string_view message, DecodedFpm& out) {
     if (decode_as_written(message, out)) return {};
     return decode_fpm_any_order(message, out);
+}
+
+std::string mistyped_field(std::string_view message) {
+    DecodedFpm unused;
+    Decoder decoder{message, unused};
+    return decoder.run() ? std::string{} : decoder.mistyped();
 }
 
 }  // namespace dynaplan::wire

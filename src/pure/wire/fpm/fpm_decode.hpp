@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "core/engine.hpp"
@@ -31,5 +32,9 @@ FpmResult decode_fpm(std::string_view message, DecodedFpm& out);
 // The same through the general path only: decode_fpm first tries the exact order in which every known
 // producer writes. Both give the same answer on every input; this one exists so that tests can say so.
 FpmResult decode_fpm_any_order(std::string_view message, DecodedFpm& out);
+
+// The field for which decode_fpm says wrong_type, such as "queued_requests.sum_prefill_tokens". Empty for
+// every other message.
+std::string mistyped_field(std::string_view message);
 
 }  // namespace dynaplan::wire
