@@ -242,7 +242,7 @@ class Carrying(LiveCase):
         self.assertEqual(json.loads(seen.pop("DYNAPLAN_DECISION")), {**decision, "state": "published"})
         self.assertEqual(seen, {"DYNAPLAN_DECISION_ID": "0", "DYNAPLAN_PREFILL": "", "DYNAPLAN_DECODE": str(decision["decode"]),
                                 "DYNAPLAN_REASON": "scale_up", "DYNAPLAN_REMOVE_PREFILL_WORKERS": "", "DYNAPLAN_REMOVE_DECODE_WORKERS": "",
-                                "DYNAPLAN_POOLS": ""})
+                                "DYNAPLAN_POOLS": "", "DYNAPLAN_URL": planner.url, "DYNAPLAN_DEPLOYMENT": ""})
         self.assertEqual(watch.out.text, f"scaling to {decision['decode']}")
         self.assertIn("decision 0 is acknowledged", watch.err.text)
 

@@ -160,7 +160,7 @@ class Hints(Case):
         done = subprocess.run([sys.executable, ROOT / "docs/examples/drain-scheduler/drain.py"], capture_output=True, text=True,
                               timeout=BOUND_S, env={"DYNAPLAN_DECISION": json.dumps(decision), "DRAIN_SETTLE_S": "0"})
         self.assertEqual((done.returncode, done.stdout), (1, ""))
-        self.assertRegex(done.stderr, "^PLANNER_URL is not set")
+        self.assertRegex(done.stderr, "^DYNAPLAN_URL is not set")
 
 
 if __name__ == "__main__":

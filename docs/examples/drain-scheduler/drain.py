@@ -7,7 +7,7 @@ import sys
 import time
 import urllib.request
 
-PLANNER_URL = os.environ.get("PLANNER_URL", "")
+PLANNER_URL = os.environ.get("DYNAPLAN_URL", "")
 TIMEOUT_S = float(os.environ.get("DRAIN_TIMEOUT_S", "300"))
 # Time for the router to apply a cordon, and for the engine's next report to reach the planner.
 SETTLE_S = float(os.environ.get("DRAIN_SETTLE_S", "5"))
@@ -42,7 +42,7 @@ def main() -> None:
     decision = json.loads(os.environ["DYNAPLAN_DECISION"])
     workers = [(role, worker) for role in ROLES for worker in decision["remove_workers"][role]]
     if workers and not PLANNER_URL:
-        sys.exit("PLANNER_URL is not set; export the planner's address, such as http://127.0.0.1:9086")
+        sys.exit("DYNAPLAN_URL is not set; run this from `dynaplan decisions watch --url URL --exec`")
     try:
         for role, worker in workers:
             fleet("cordon", role, worker)

@@ -174,10 +174,11 @@ void DeploymentRoutes::route(const net::Router& root, Api api, net::HttpRequest 
                           "/v1/forget",      "/v1/batch/lease",   "/v1/engines"};
     if (&root == &all_ && request.path.starts_with("/v1/") &&
         std::ranges::count(of_root, request.path) == 0) {
-        return reply.answer(net::error_response(404,
-                                                "this process plans several deployments: pass --deployment "
-                                                "NAME, or put /deployments/NAME before the path. They are: " +
-                                                    choices()));
+        return reply.answer(net::error_response(
+            404,
+            "this process plans several deployments: pass --deployment "
+            "NAME (or --all to decisions watch), or put /deployments/NAME before the path. They are: " +
+                choices()));
     }
     if (!request.path.starts_with(below)) return root.route(std::move(request), std::move(reply));
     const std::string_view rest = std::string_view{request.path}.substr(below.size());

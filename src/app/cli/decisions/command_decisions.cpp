@@ -10,6 +10,7 @@
 #include <boost/asio/signal_set.hpp>
 
 #include "app/cli/commands.hpp"
+#include "app/cli/decisions/command_decisions_all.hpp"
 #include "app/cli/decisions/command_decisions_follow.hpp"
 #include "app/cli/decisions/command_decisions_once.hpp"
 #include "app/cli/decisions/command_decisions_place.hpp"
@@ -26,6 +27,11 @@ std::optional<milliseconds> milliseconds_of(const std::optional<double>& seconds
     return std::chrono::ceil<milliseconds>(std::chrono::duration<double>{*seconds});
 }
 
+int refuse(const Error& error) {
+    tell_lines("", {error.message});
+    return exit_code::usage;
+}
+
 // One run: a loop, the source, and the signals that end it.
 class Session {
 public:
@@ -33,11 +39,12 @@ public:
     using Work = std::function<void(Session&)>;
     int run(const DecisionOptions& options, const Work& work) {
         auto source = open_source(loop_, options.place);
-        if (!source) {
-            tell_lines("", {source.error().message});
-            return exit_code::usage;
-        }
+        if (!source) return refuse(source.error());
         source_ = std::move(*source);
+        return run(work);
+    }
+    // For work that opens its own sources.
+    int run(const Work& work) {
         struct sigaction now {};
         // Started with nohup it outlives its terminal; else the command must not do so alone.
         if (::sigaction(SIGHUP, nullptr, &now) == 0 && now.sa_handler != SIG_IGN) signals_.add(SIGHUP);
@@ -71,6 +78,19 @@ private:
     int exit_code_ = exit_code::failed;
 };
 
+int follow_all(const PlaceOptions& options, const FollowOptions& follow) {
+    const auto place = process_place(options);
+    if (!place) return refuse(place.error());
+    Session session;
+    auto planner = open_http_source(session.loop(), *place);
+    if (!planner) return refuse(planner.error());
+    FollowAll following{session.loop(), **planner, *place, follow};
+    session.on_signal = [&following](int signal) { following.interrupt(signal); };
+    return session.run([&following](Session& running) {
+        following.start([&running](int exit_code) { running.finish(exit_code); });
+    });
+}
+
 }  // namespace
 
 int run_follow(const DecisionOptions& options, bool once) {
@@ -83,6 +103,7 @@ int run_follow(const DecisionOptions& options, bool once) {
     // A command's own output has standard output for itself, unless JSON is asked for.
     follow.json = options.exec.empty() ? writes_json(options.json) : options.json;
     follow.patient = !once;
+    if (options.all) return follow_all(options.place, follow);
     std::optional<Follow> following;  // ends before the session's loop
     Session session;
     const int code = session.run(options, [&](Session& running) {

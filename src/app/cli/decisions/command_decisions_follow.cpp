@@ -6,7 +6,9 @@
 
 #include "app/adapters/jitter.hpp"
 #include "app/cli/commands.hpp"
+#include "app/cli/decisions/command_decisions_http.hpp"
 #include "app/cli/decisions/command_decisions_text.hpp"
+#include "wire/base/json_writer.hpp"
 #include "wire/base/pool_counts.hpp"
 
 namespace dynaplan::app {
@@ -33,7 +35,7 @@ Trouble not_leading(const std::string& what) {
             "the planner is on standby or its store is unavailable: " + what + " until it is the leader"};
 }
 
-ShellCommand::Variables variables_of(const SeenDecision& decision) {
+ShellCommand::Variables variables_of(const SeenDecision& decision, const std::string& url) {
     const auto text = [](const std::optional<std::int64_t>& n) {
         return n ? std::to_string(*n) : std::string{};
     };
@@ -44,7 +46,9 @@ ShellCommand::Variables variables_of(const SeenDecision& decision) {
             {"DYNAPLAN_REMOVE_PREFILL_WORKERS", runtime::shell_words(decision.remove_workers.prefill)},
             {"DYNAPLAN_REMOVE_DECODE_WORKERS", runtime::shell_words(decision.remove_workers.decode)},
             {"DYNAPLAN_REASON", decision.reason},
-            {"DYNAPLAN_DECISION", decision.json}};
+            {"DYNAPLAN_DECISION", decision.json},
+            {"DYNAPLAN_URL", url},
+            {"DYNAPLAN_DEPLOYMENT", deployment_in(url)}};
 }
 
 }  // namespace
@@ -144,16 +148,17 @@ void Follow::check_ids() {
 
 void Follow::take(SeenDecision decision) {
     if (after_ >= 0 && decision.id > after_ + 1)
-        say("no decisions retained between " + number(after_) + " and " + std::to_string(decision.id));
+        tell("no decisions retained between " + number(after_) + " and " + std::to_string(decision.id));
     after_ = decision.id;
     newest_seen_ = std::max(newest_seen_, decision.id);
     if (options_.exec.empty()) {
-        if (!print(decision, options_.json)) return fail("failed to write to standard output");
+        if (!show(decision, options_.json)) return fail("failed to write to standard output");
+        if (options_.on_taken) options_.on_taken();
         return handled();
     }
     if (!decision.open()) {
-        say(number(decision.id) + " is " + (decision.state.empty() ? "closed" : decision.state) +
-            " already; skipping");
+        tell(number(decision.id) + " is " + (decision.state.empty() ? "closed" : decision.state) +
+             " already; skipping");
         return poll();
     }
     examine(decision);
@@ -169,15 +174,15 @@ void Follow::examine(const SeenDecision& decision) {
         }
         answered();
         if (went_back(*standing)) return;
-        if (standing->token_missing)
-            return fail("a token is required to acknowledge decisions: use --token-file");
+        hopeless_ = standing->token_missing;
+        if (hopeless_) return fail("a token is required to acknowledge decisions: use --token-file");
         const SeenDecision& newest = *standing->newest;
         if (newest.id > decision.id) {
-            say(number(decision.id) + " is superseded by " + std::to_string(newest.id) + "; skipping");
+            tell(number(decision.id) + " is superseded by " + std::to_string(newest.id) + "; skipping");
             return poll();
         }
         if (!newest.open()) {
-            say(number(decision.id) + " is " + newest.state + " already; skipping");
+            tell(number(decision.id) + " is " + newest.state + " already; skipping");
             return poll();
         }
         execute(decision);
@@ -185,9 +190,11 @@ void Follow::examine(const SeenDecision& decision) {
 }
 
 void Follow::execute(const SeenDecision& decision) {
-    say(readable(decision) + ": running the command");
+    tell(readable(decision) + ": running the command");
+    executing_ = true;
+    if (options_.on_taken) options_.on_taken();
     const auto started =
-        command_.start(options_.exec, variables_of(decision), options_.exec_timeout,
+        command_.start(options_.exec, variables_of(decision, source_.url()), options_.exec_timeout,
                        [this, decision](const ShellCommand::End& end) { command_ended(decision, end); });
     if (!started) command_ended(decision, {false, started.error().message});
 }
@@ -195,16 +202,16 @@ void Follow::execute(const SeenDecision& decision) {
 void Follow::command_ended(const SeenDecision& decision, const ShellCommand::End& end) {
     if (signal_ != 0) {
         // Whether it did its work cannot be told: whoever follows next is given the decision again.
-        say(number(decision.id) + " stays open: its command was interrupted and " + end.how);
+        tell(number(decision.id) + " stays open: its command was interrupted and " + end.how);
         return finish(exit_code::interrupted);
     }
     if (!end.succeeded) {
         any_failed_ = true;
-        say(number(decision.id) + ": the command " + end.how);
+        tell(number(decision.id) + ": the command " + end.how);
         if (!source_.knows_failure()) {
-            say(number(decision.id) +
-                " stays open until it times out: the etcd keys cannot record a failure; use --url to record "
-                "failures");
+            tell(number(decision.id) +
+                 " stays open until it times out: the etcd keys cannot record a failure; use --url to record "
+                 "failures");
             return handled();
         }
     }
@@ -228,21 +235,24 @@ void Follow::acknowledge(const SeenDecision& decision, const std::optional<Sched
             return pause(settled.error(), [this, decision, failure] { acknowledge(decision, failure); });
         acknowledging_ = false;
         if (!settled) {
+            hopeless_ = settled.error().kind == Trouble::Kind::not_admitted;
             return fail(settled.error().message + ": " + number(decision.id) + " is not acknowledged");
         }
         answered();
-        say(number(decision.id) + (settled->state == "failed" ? " is marked as " : " is ") +
-            (settled->state.empty() ? "closed" : settled->state));
-        if (options_.json && !print(*settled, true)) return fail("failed to write to standard output");
+        tell(number(decision.id) + (settled->state == "failed" ? " is marked as " : " is ") +
+             (settled->state.empty() ? "closed" : settled->state));
+        if (options_.json && !show(*settled, true)) return fail("failed to write to standard output");
         handled();
     });
 }
 
 void Follow::handled() {
     ++handled_;
+    executing_ = false;
     if (options_.count && handled_ >= *options_.count)
         return finish(any_failed_ ? exit_code::failed : exit_code::done);
     if (signal_ != 0) return finish(signal_ == SIGINT ? exit_code::interrupted : exit_code::done);
+    if (winding_down_) return finish(exit_code::done);
     if (remaining() == milliseconds{0}) return finish(exit_code::timed_out);
     poll();
 }
@@ -250,9 +260,10 @@ void Follow::handled() {
 void Follow::pause(const Trouble& trouble, std::function<void()> again) {
     const bool unreachable = trouble.kind == Trouble::Kind::unreachable;
     if (!unreachable) ever_answered_ = true;
+    hopeless_ = trouble.kind == Trouble::Kind::not_admitted;
     if (!trouble.may_pass() || (unreachable && !ever_answered_ && !options_.patient))
         return fail(trouble.message);
-    if (!std::exchange(troubled_, true)) say(trouble.message + "; retrying");
+    if (!std::exchange(troubled_, true)) tell(trouble.message + "; retrying");
     milliseconds delay = backoff_.next().value_or(outage_pauses.max);
     const auto left = remaining();
     // An acknowledgement is not given up because the time to wait for decisions is over.
@@ -261,14 +272,14 @@ void Follow::pause(const Trouble& trouble, std::function<void()> again) {
         delay = std::min(delay, *left);
     }
     pause_.expires_after(delay);
-    pause_.async_wait([again = std::move(again)](const boost::system::error_code& error) {
-        if (!error) again();
+    pause_.async_wait([this, again = std::move(again)](const boost::system::error_code& error) {
+        if (!error && done_) again();
     });
 }
 
 void Follow::answered() {
     ever_answered_ = true;
-    if (std::exchange(troubled_, false)) say("the planner is available again");
+    if (std::exchange(troubled_, false)) tell("the planner is available again");
     backoff_.reset();
 }
 
@@ -283,13 +294,32 @@ void Follow::interrupt(int signal) {
     bound_.expires_after(answer_grace);
     bound_.async_wait([this](const boost::system::error_code& error) {
         if (error || !acknowledging_) return;
-        say("no response to the acknowledgement: the decision stays open");
+        tell("no response to the acknowledgement: the decision stays open");
         finish(exit_code::interrupted);
     });
 }
 
+void Follow::wind_down() {
+    winding_down_ = true;
+    if (!executing_) finish(exit_code::done);
+}
+
+void Follow::tell(const std::string& what) const {
+    say(options_.label.empty() ? what : options_.label + ": " + what);
+}
+
+bool Follow::show(SeenDecision decision, bool as_json) {
+    if (!options_.label.empty()) {
+        std::string head;
+        wire::JsonWriter{head}.begin_object().member("deployment", options_.label);
+        decision.json = head + ',' + decision.json.substr(1);
+    }
+    hopeless_ = !print(decision, as_json, options_.label);
+    return !hopeless_;
+}
+
 void Follow::fail(const std::string& why) {
-    say(why);
+    tell(why);
     finish(exit_code::failed);
 }
 

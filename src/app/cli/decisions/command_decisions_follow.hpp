@@ -33,6 +33,8 @@ struct FollowOptions {
     std::string exec;  // empty: decisions are printed
     std::optional<std::chrono::milliseconds> exec_timeout;
     bool patient = true;  // a planner that cannot be reached at the very first is asked again too
+    std::string label{};  // the deployment that messages and printed decisions name, if any
+    std::function<void()> on_taken{};  // a decision was printed, or its command is about to start
 };
 
 class Follow {
@@ -45,6 +47,12 @@ public:
     // SIGINT, SIGTERM or SIGHUP. A command that runs gets it, and its decision stays open; a second one kills
     // it.
     void interrupt(int signal);
+    // Takes no further decision. One whose command runs is still carried out and acknowledged.
+    void wind_down();
+
+    [[nodiscard]] bool any_failed() const { return any_failed_; }
+    // It has ended for a cause that all deployments share: the token, or standard output.
+    [[nodiscard]] bool is_hopeless() const { return hopeless_; }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -63,6 +71,8 @@ private:
     void answered();
     [[nodiscard]] std::optional<std::chrono::milliseconds> remaining() const;
     void arm_timeout();
+    void tell(const std::string& what) const;
+    [[nodiscard]] bool show(SeenDecision, bool as_json);
     void fail(const std::string& why);
     void finish(int exit_code);
 
@@ -79,7 +89,10 @@ private:
     bool check_ids_ = false;  // the planner was away: is its store still the same?
     bool troubled_ = false;   // an outage has been announced
     bool ever_answered_ = false;
+    bool executing_ = false;  // from the start of a command to its acknowledgement
     bool acknowledging_ = false;
+    bool winding_down_ = false;
+    bool hopeless_ = false;
     std::optional<Clock::time_point> not_admitted_since_;
     int signal_ = 0;  // that interrupts
     std::int64_t handled_ = 0;

@@ -18,6 +18,13 @@ constexpr milliseconds answer_bound{10'000};
 // A list of 128 decisions with their reasons has some 200 kB.
 constexpr std::size_t answer_max = std::size_t{16} << 20U;
 
+constexpr std::string_view deployments_path = "/deployments/";
+
+std::string without_last_slashes(std::string url) {
+    url.erase(url.find_last_not_of('/') + 1);
+    return url;
+}
+
 std::string text_of(const ordered_json& object, const char* name) {
     const auto found = object.find(name);
     return found != object.end() && found->is_string() ? found->get<std::string>() : std::string{};
@@ -96,6 +103,17 @@ Answer<std::vector<SeenDecision>> all_decisions(const Got& got) {
     return seen;
 }
 
+Answer<std::vector<std::string>> deployment_names(const Got& got) {
+    const auto list = got.body.find("deployments");
+    if (list == got.body.end() || !list->is_array()) return got.strange();
+    if (!got.body.contains("budget")) return std::vector<std::string>{""};
+    std::vector<std::string> names;
+    for (const ordered_json& item : *list) {
+        if (names.emplace_back(text_of(item, "name")).empty()) return got.strange();
+    }
+    return names;
+}
+
 Answer<SeenDecision> one_decision(const Got& got) {
     if (auto decision = decision_of(got.body)) return std::move(*decision);
     return got.strange();
@@ -108,7 +126,7 @@ Answer<std::optional<SeenDecision>> decision_unless(const Got& got) {
     return one_decision(got).map([](const SeenDecision& decision) { return std::optional{decision}; });
 }
 
-class HttpSource final : public DecisionSource {
+class HttpSource final : public PlannerSource {
 public:
     HttpSource(net::HttpClient client, std::string url, std::function<std::string()> token)
         : client_{std::move(client)}, url_{std::move(url)}, token_{std::move(token)} {}
@@ -138,6 +156,12 @@ public:
         ask("POST", target, {}, one_decision, std::move(done), failure ? body_of(*failure) : "");
     }
 
+    void deployments(Done<std::vector<std::string>> done) override {
+        // Unlike /v1/deployments, every planner has this route.
+        ask("GET", "/v1/status", {}, deployment_names, std::move(done));
+    }
+
+    [[nodiscard]] std::string url() const override { return url_; }
     void stop() override { client_.cancel(call_); }
 
 private:
@@ -203,16 +227,24 @@ private:
 
 }  // namespace
 
-Result<std::unique_ptr<DecisionSource>> open_http_source(boost::asio::io_context& loop,
-                                                         const HttpPlace& place) {
+HttpPlace deployment_place(HttpPlace process, const std::string& name) {
+    process.url = without_last_slashes(process.url).append(deployments_path).append(name);
+    return process;
+}
+
+std::string deployment_in(const std::string& url) {
+    const std::size_t name_at = url.rfind('/') + 1;
+    return url.substr(0, name_at).ends_with(deployments_path) ? url.substr(name_at) : "";
+}
+
+Result<std::unique_ptr<PlannerSource>> open_http_source(boost::asio::io_context& loop,
+                                                        const HttpPlace& place) {
     net::HttpClientOptions options;
     options.base_url = place.url;
     options.response_max = answer_max;
     auto client = net::HttpClient::create(loop, std::move(options));
     if (!client) return failure("--url: " + client.error().message);
-    std::string shown = place.url;
-    while (shown.ends_with('/')) shown.pop_back();
-    return std::make_unique<HttpSource>(std::move(*client), std::move(shown), place.token);
+    return std::make_unique<HttpSource>(std::move(*client), without_last_slashes(place.url), place.token);
 }
 
 }  // namespace dynaplan::app

@@ -73,7 +73,7 @@ Result<HttpPlace> http_place_of(const PlaceOptions& options, const HttpConfig& h
         if (!url) return tl::unexpected{url.error()};
         place.url = *url;
     }
-    if (options.deployment) place.url += "/deployments/" + *options.deployment;
+    if (options.deployment) place = deployment_place(place, *options.deployment);
     const auto token_file = options.token_file ? options.token_file : http.token_file;
     if (token_file) {
         const auto token = token_of(*token_file);

@@ -87,6 +87,8 @@ public:
     virtual void settle(DecisionId, const std::optional<SchedulerFailure>&, Done<SeenDecision>) = 0;
     // Whether settle() can say "failed".
     [[nodiscard]] virtual bool knows_failure() const { return true; }
+    // Of the model's API, without a slash at the end; empty for etcd.
+    [[nodiscard]] virtual std::string url() const { return {}; }
     virtual void stop() = 0;
 };
 

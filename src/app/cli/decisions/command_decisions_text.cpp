@@ -31,8 +31,9 @@ std::string readable(const SeenDecision& decision) {
 
 bool writes_json(bool asked_for) { return asked_for || ::isatty(STDOUT_FILENO) != 1; }
 
-bool print(const SeenDecision& decision, bool as_json) {
-    const std::string line = (as_json ? decision.json : readable(decision)) + '\n';
+bool print(const SeenDecision& decision, bool as_json, const std::string& label) {
+    const std::string prefix = label.empty() ? "" : printable(label) + ": ";
+    const std::string line = (as_json ? decision.json : prefix + readable(decision)) + '\n';
     return std::fwrite(line.data(), 1, line.size(), stdout) == line.size() && std::fflush(stdout) == 0;
 }
 

@@ -14,7 +14,8 @@ namespace dynaplan::app {
 [[nodiscard]] bool writes_json(bool asked_for);
 
 // Writes the line and flushes, so that a reader of a pipe has it at once. False when it cannot be written.
-[[nodiscard]] bool print(const SeenDecision&, bool as_json);
+// A label starts the line of text.
+[[nodiscard]] bool print(const SeenDecision&, bool as_json, const std::string& label = {});
 
 // One line on standard error: "decisions: ...".
 void say(const std::string& what);

@@ -43,6 +43,8 @@ void add_watch(CLI::App& parent, int& exit_code) {
     CLI::App* command = add_decision_subcommand(parent, options, "watch",
                                                 "Follow decisions; with --exec, apply and acknowledge them");
     add_after(*command, *options);
+    command->add_flag("--all", options->all, "Follow every deployment of the planner, also those added later")
+        ->excludes("--deployment", "--etcd", "--namespace", "--after");
     auto* exec = command
                      ->add_option("--exec", options->exec,
                                   "Run with /bin/sh; exit status 0 completes the decision, others fail it")
@@ -61,8 +63,10 @@ void add_watch(CLI::App& parent, int& exit_code) {
         "The command receives DYNAPLAN_DECISION_ID, DYNAPLAN_PREFILL, DYNAPLAN_DECODE (empty if not set),\n"
         "DYNAPLAN_POOLS (a JSON object with the count of each pool; empty without pools),\n"
         "DYNAPLAN_REMOVE_PREFILL_WORKERS, DYNAPLAN_REMOVE_DECODE_WORKERS (worker IDs; empty with --etcd),\n"
+        "DYNAPLAN_URL (of the deployment's API; empty with --etcd), DYNAPLAN_DEPLOYMENT (its name, if any),\n"
         "DYNAPLAN_REASON and DYNAPLAN_DECISION (JSON) in its environment, and no standard input. It must be\n"
         "idempotent: a decision can repeat after a restart. Only the latest open decision is applied.\n"
+        "With --all, the commands of different deployments run at the same time.\n"
         "SIGINT (exit code 130), SIGTERM and SIGHUP are forwarded to the command; its decision stays open.\n"
         "Examples:\n"
         "  dynaplan decisions watch\n"
