@@ -71,6 +71,7 @@ foreach name : ['pool_decisions_test', 'review_program_test',
     'pools_program_test', 'watch_program_test', 'scale_requests_test', 'deployments_program_test', 'deployment_reload_test',
     'deployment_failover_test', 'dynamo_config_test', 'pause_program_test', 'usage_program_test', 'config_watch_test',
     'targets_program_test', 'forget_program_test', 'batch_program_test', 'one_role_test', 'adviser_test', 'engines_program_test',
+    'endpoint_files_test', 'watch_all_test',
     'listeners_program_test', 'reconfiguration_program_test', 'decision_log_test', 'explain_program_test', 'drain_program_test']
   test(name, find_program('python3'), suite: 'program', timeout: 300, depends: [dynaplan, make_recording],
     args: [files('program/' + name + '.py'), dynaplan, make_recording, meson.project_source_root()])

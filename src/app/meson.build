@@ -33,6 +33,7 @@ app_serve_src = files(
   'adapters/live_global_store.cpp', 'adapters/kube_pauses.cpp', 'adapters/live_kubernetes.cpp', 'adapters/live_lease.cpp', 'adapters/live_scale_requests.cpp',
   'adapters/live_sources.cpp', 'adapters/live_store.cpp', 'adapters/live_traffic.cpp', 'adapters/preflight.cpp',
   'adapters/kube_facts.cpp', 'adapters/own_pods.cpp', 'adapters/live_async.cpp', 'adapters/live_gateway.cpp', 'adapters/live_scrape.cpp', 'adapters/router_workers.cpp', 'adapters/scrape_parts.cpp', 'adapters/source_parts.cpp', 'adapters/watched_file.cpp', 'adapters/file_writers.cpp',
+  'adapters/endpoint_files.cpp',
   'watch/decision_lines.cpp', 'watch/dynamo_metrics.cpp', 'watch/engine_metrics.cpp', 'watch/live_log.cpp', 'watch/run_pictures.cpp',
   'watch/outcome_metrics.cpp', 'watch/run_watch.cpp', 'watch/serve_metrics.cpp', 'watch/sizing_metrics.cpp',
   'watch/batch_metrics.cpp', 'watch/pool_metrics.cpp', 'watch/quota_metrics.cpp', 'watch/shared_gpus.cpp', 'watch/usage_metrics.cpp',
@@ -54,6 +55,7 @@ app_serve_lib = static_library('app_serve', app_serve_units, kwargs: app_setting
 app_cli_src = files(
   'cli/operate/command_control.cpp', 'cli/decisions/command_decisions.cpp', 'cli/decisions/command_decisions_etcd.cpp',
   'cli/decisions/command_decisions_follow.cpp', 'cli/decisions/command_decisions_http.cpp',
+  'cli/decisions/command_decisions_all.cpp',
   'cli/decisions/command_decisions_once.cpp', 'cli/decisions/command_decisions_place.cpp',
   'cli/decisions/command_decisions_shell.cpp', 'cli/decisions/command_decisions_text.cpp',
   'cli/forecast/command_forecast.cpp',

@@ -11,6 +11,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <zmq.hpp>
 
+#include "app/adapters/endpoint_files.hpp"
 #include "app/adapters/engine_pools.hpp"
 #include "app/adapters/etcd_access.hpp"
 #include "app/adapters/jitter.hpp"
@@ -75,6 +76,7 @@ public:
         }
         view.stale = source_.stale && roster_ != nullptr;
         view.reason = source_.reason;
+        if (endpoint_files_) endpoint_files_->describe(view);
         return view;
     }
     [[nodiscard]] const discovery::Roster* roster() const override { return roster_.get(); }
@@ -136,6 +138,7 @@ private:
         if (roster_) roster_->set_channel_sink(nullptr);
         if (nats_) nats_->end_in_the_background();
         nats_.reset();
+        endpoint_files_.reset();
         event_.reset();
         broker_.reset();
         if (!std::exchange(counts_.connected, false)) return;
@@ -229,6 +232,7 @@ private:
                     bus::EngineHop::open(io_, *zmq_, hop_endpoints(config_), sink_, counts_, directory());
                 if (!hop) return tl::unexpected{hop.error()};
                 hop_ = std::move(*hop);
+                follow_files(*hop_, hop_->links());
                 return {};
             }
             case BusKind::event_direct: {
@@ -236,6 +240,7 @@ private:
                     bus::EventPlane::open(io_, *zmq_, event_endpoints(config_), sink_, counts_, directory());
                 if (!plane) return tl::unexpected{plane.error()};
                 event_ = std::move(*plane);
+                follow_files(*event_, event_->links());
                 if (roster_) roster_->set_channel_sink(event_.get());
                 return {};
             }
@@ -255,6 +260,11 @@ private:
         nats_ = std::move(*nats);
         for (const std::string& warning : nats_->warnings()) spdlog::warn("bus: {}", warning);
         return {};
+    }
+
+    void follow_files(port::ChannelSink& channels, bus::LinkTable& links) {
+        if (has_endpoint_files(config_))
+            endpoint_files_ = std::make_unique<EndpointFiles>(io_, config_, channels, links);
     }
 
     Result<void> open_broker(const std::vector<std::string>& urls) {
@@ -314,6 +324,7 @@ private:
     std::unique_ptr<bus::EventPlane> event_;
     std::unique_ptr<bus::BrokerPlane> broker_;
     std::unique_ptr<bus::NatsAdapter> nats_;
+    std::unique_ptr<EndpointFiles> endpoint_files_;  // ends before its bus
     std::vector<std::string> found_brokers_;
     bool listens_ = false;
 };

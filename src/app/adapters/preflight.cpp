@@ -4,6 +4,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "app/adapters/endpoint_files.hpp"
 #include "app/adapters/engine_pools.hpp"
 #include "app/adapters/etcd_access.hpp"
 #include "app/adapters/live_global_store.hpp"
@@ -19,38 +20,36 @@ namespace dynaplan::app {
 
 namespace {
 
-// Is every worker known with its role, so that addresses need not tell one?
-bool knows_workers(const AppConfig& c) {
-    return c.discovery.backend == DiscoveryBackend::static_list && !c.discovery.workers.empty();
-}
-
 // Does discovery find workers, with their roles and addresses? A list only says what stands in it.
 bool finds_workers(const AppConfig& c) { return is_dynamo_discovery(c.discovery.backend); }
 
 void check_role(std::optional<Role> role, Mode mode, const std::string& where,
                 std::vector<std::string>& problems) {
-    if (!role) {
-        problems.push_back(where + ": mode disagg needs role: prefill or decode");
-    } else if (!has_role(mode, *role)) {
-        problems.push_back(where + ": mode " + std::string{to_string(mode)} + " has no role " +
-                           std::string{to_string(*role)});
-    }
+    if (const std::string problem = role_problem(role, mode); !problem.empty())
+        problems.push_back(where + ": " + problem);
 }
 
 void check_endpoints(const AppConfig& c, std::vector<std::string>& problems) {
-    for (const BusEndpoint& endpoint : c.bus.endpoints)
-        check_role(role_of(endpoint.role, c.planner.mode), c.planner.mode, "bus.endpoints: " + endpoint.url,
+    for (const BusEndpoint& endpoint : c.bus.endpoints) {
+        if (endpoint.file && !endpoint.role) continue;  // its lines may have roles
+        check_role(endpoint.role, c.planner.mode, "bus.endpoints: " + endpoint.file.value_or(endpoint.url),
                    problems);
+    }
 }
 
 void check_static(const AppConfig& c, std::vector<std::string>& problems) {
     const bool listed = !c.discovery.workers.empty();
     const std::string list = listed ? "discovery.workers: " : "bus.endpoints: ";
-    if (const auto checked = discovery::StaticList::check(static_workers(c)); !checked)
+    if (!listed && has_endpoint_files(c)) {
+        problems.push_back(list +
+                           "with a file, discovery.backend static needs discovery.workers; list them, or "
+                           "remove discovery.backend");
+    } else if (const auto checked = discovery::StaticList::check(static_workers(c)); !checked) {
         problems.push_back(list + checked.error().message);
+    }
     if (!listed) return;
     for (const ListedWorker& worker : c.discovery.workers)
-        check_role(role_of(worker.role, c.planner.mode), c.planner.mode, list + worker.worker_id, problems);
+        check_role(worker.role, c.planner.mode, list + worker.worker_id, problems);
     for (const BusEndpoint& endpoint : c.bus.endpoints) {
         if (endpoint.worker_id &&
             std::ranges::count(c.discovery.workers, *endpoint.worker_id, &ListedWorker::worker_id) == 0)
@@ -118,7 +117,7 @@ std::vector<std::string> source_problems(const AppConfig& c) {
         check_etcd(c, problems);
     const BusKind kind = bus_kind(c);
     const bool listens_to_addresses = kind == BusKind::engine_hop || kind == BusKind::event_direct;
-    if (listens_to_addresses && !finds_workers(c) && !knows_workers(c)) check_endpoints(c, problems);
+    if (listens_to_addresses && !discovery_tells_roles(c)) check_endpoints(c, problems);
     if (!listens_to_addresses && !c.bus.endpoints.empty()) {
         problems.push_back("bus.endpoints: is not used with " + std::string{to_string(kind)} +
                            "; remove it, or set bus.transport: zmq");

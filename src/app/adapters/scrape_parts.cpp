@@ -33,26 +33,30 @@ Result<port::ScrapeTarget> fixed_target(const ScrapeEntry& entry) {
     return port::ScrapeTarget{url->text(), entry.worker_id.value_or(url->at.authority()), entry.role};
 }
 
-Result<std::vector<port::ScrapeTarget>> file_targets(const std::string& path,
-                                                     const Result<std::string>& content,
-                                                     const std::string& previous) {
+Result<std::vector<TargetLine>> file_lines(const std::string& path, const Result<std::string>& content,
+                                           const std::string& previous, std::string_view scheme) {
     if (!content) return tl::unexpected{content.error()};
-    if (wire::is_worker_list(*content))
-        return failure(path + ": this is a router's list of workers; give its URL as {workers: URL} instead");
-    const auto lines = parse_target_file(*content);
+    auto lines = parse_target_file(*content, scheme);
     if (!lines) return failure(path + ":" + lines.error().message);
-    const auto at_line = [&](auto line, const std::string& message) {
-        return failure(path + ":" + std::to_string(line) + ": " + message);
-    };
     // A URL that was cut short is often still a valid URL.
     if (content->size() < previous.size() && previous.starts_with(*content) &&
         previous.find_first_of("\r\n", content->size() - 1) > content->size())
-        return at_line(std::ranges::count(*content, '\n') + 1,
-                       "the line looks cut off; end it with a newline if it is complete");
+        return failure(path + ":" + std::to_string(std::ranges::count(*content, '\n') + 1) +
+                       ": the line looks cut off; end it with a newline if it is complete");
+    return lines;
+}
+
+Result<std::vector<port::ScrapeTarget>> file_targets(const std::string& path,
+                                                     const Result<std::string>& content,
+                                                     const std::string& previous) {
+    if (content && wire::is_worker_list(*content))
+        return failure(path + ": this is a router's list of workers; give its URL as {workers: URL} instead");
+    const auto lines = file_lines(path, content, previous, "http");
+    if (!lines) return tl::unexpected{lines.error()};
     std::vector<port::ScrapeTarget> targets;
     for (const TargetLine& line : *lines) {
         auto target = fixed_target({.url = line.url, .role = line.role, .worker_id = line.worker_id});
-        if (!target) return at_line(line.line, target.error().message);
+        if (!target) return failure(path + ":" + std::to_string(line.line) + ": " + target.error().message);
         targets.push_back(std::move(*target));
     }
     return targets;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "app/config/config_app.hpp"
+#include "app/config/target_file.hpp"
 #include "port/scrape_targets.hpp"
 #include "traffic/scrape_loop.hpp"
 
@@ -14,6 +15,8 @@ namespace dynaplan::app {
 // For an entry with a url.
 Result<port::ScrapeTarget> fixed_target(const ScrapeEntry&);
 // `previous` is the last content that was accepted. Errors name the path and the line.
+Result<std::vector<TargetLine>> file_lines(const std::string& path, const Result<std::string>& content,
+                                           const std::string& previous, std::string_view scheme);
 Result<std::vector<port::ScrapeTarget>> file_targets(const std::string& path,
                                                      const Result<std::string>& content,
                                                      const std::string& previous = {});

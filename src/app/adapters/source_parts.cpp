@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "app/adapters/engine_pools.hpp"
+#include "app/config/config_dynamo.hpp"
 #include "wire/plane/broker_url.hpp"
 
 namespace dynaplan::app {
@@ -28,6 +29,18 @@ std::optional<Role> role_of(std::optional<Role> written, Mode mode) {
     return mode == Mode::prefill ? Role::prefill : Role::decode;
 }
 
+bool discovery_tells_roles(const AppConfig& c) {
+    return is_dynamo_discovery(c.discovery.backend) ||
+           (c.discovery.backend == DiscoveryBackend::static_list && !c.discovery.workers.empty());
+}
+
+std::string role_problem(std::optional<Role> written, Mode mode) {
+    const std::optional<Role> role = role_of(written, mode);
+    if (!role) return "mode disagg needs role: prefill or decode";
+    if (has_role(mode, *role)) return {};
+    return "mode " + std::string{to_string(mode)} + " has no role " + std::string{to_string(*role)};
+}
+
 BusKind bus_kind(const AppConfig& c) {
     if (c.bus.transport == Transport::nats) return BusKind::nats;
     if (c.bus.plane == Plane::engine) return BusKind::engine_hop;
@@ -41,16 +54,18 @@ std::string_view to_string(BusKind kind) {
 
 std::vector<bus::HopEndpoint> hop_endpoints(const AppConfig& c) {
     std::vector<bus::HopEndpoint> endpoints;
-    for (const BusEndpoint& endpoint : c.bus.endpoints)
+    for (const BusEndpoint& endpoint : c.bus.endpoints) {
+        if (endpoint.file) continue;
         endpoints.push_back(
             {endpoint.url, role_of(endpoint.role, c.planner.mode), endpoint.worker_id.value_or("")});
+    }
     return endpoints;
 }
 
 std::vector<bus::EventEndpoint> event_endpoints(const AppConfig& c) {
     std::vector<bus::EventEndpoint> endpoints;
-    for (const BusEndpoint& endpoint : c.bus.endpoints)
-        endpoints.push_back({endpoint.url, role_of(endpoint.role, c.planner.mode)});
+    for (const bus::HopEndpoint& endpoint : hop_endpoints(c))
+        endpoints.push_back({endpoint.url, endpoint.role});
     return endpoints;
 }
 

@@ -29,6 +29,10 @@ std::string_view to_string(BusKind);  // for people: "zmq engine", "zmq event", 
 
 // A mode with one role gives it to whatever names none.
 std::optional<Role> role_of(std::optional<Role> written, Mode mode);
+// Empty if role_of() gives a role of the mode.
+std::string role_problem(std::optional<Role> written, Mode mode);
+// Is every worker known with its role, so that addresses need not tell one?
+bool discovery_tells_roles(const AppConfig&);
 
 // The rest is to be asked after source_problems() found nothing.
 std::vector<bus::HopEndpoint> hop_endpoints(const AppConfig&);

@@ -132,10 +132,11 @@ enum class Plane : std::uint8_t { engine, event };
 constexpr auto enum_words(Plane) { return std::array{"engine", "event"}; }
 
 struct BusEndpoint {
-    std::string url;
+    std::string url;                                      // empty with file
     std::optional<Role> role;                             // empty: from the component, else from the mode
     std::optional<std::string> worker_id = std::nullopt;  // for discovery.backend static: who reports there
     std::optional<std::string> pool = std::nullopt;
+    std::optional<std::string> file = std::nullopt;  // that lists addresses
     bool operator==(const BusEndpoint&) const = default;
 };
 struct BusConfig {

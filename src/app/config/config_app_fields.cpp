@@ -411,9 +411,9 @@ std::span<const AppField> app_fields() {
 std::span<const ListField> list_fields() {
     static const std::vector<ListField> rows{
         {.path = "bus.endpoints",
-         .help =
-             "Engines or publishers to connect to. Each entry is a URL or {url, role, worker_id, pool}. With "
-             "discovery.backend static and a worker_id in every entry, other workers are ignored.",
+         .help = "Engines or publishers to connect to. Each entry is a URL, {url, role, worker_id, pool} or "
+                 "{file, role}. With discovery.backend static and a worker_id in every entry, other workers "
+                 "are ignored.",
          .endpoints = &list_at<&C::bus, &BusConfig::endpoints>},
         {.path = "scrape.targets",
          .help = "Inference servers whose metrics replace the bus and discovery. Each entry "

@@ -64,13 +64,11 @@ FieldOf<ListedWorker> capability_row(std::string_view name) {
 }
 
 Result<void> check_endpoint(BusEndpoint& endpoint, bool) {
-    const std::string& url = endpoint.url;
-    const auto has_scheme = [&url](std::string_view s) { return url.starts_with(s) && url != s; };
-    const auto address = has_scheme("tcp://") ? host_port(url.substr(6)) : std::nullopt;
-    if (has_scheme("ipc://") || has_scheme("inproc://") || (address && address->port > 0)) return {};
-    if (url.find('@') != std::string::npos)
-        return failure("url must be tcp://host:port or ipc://path, without credentials");
-    return failure("url must be tcp://host:port or ipc://path, not \"" + excerpt(url) + "\"");
+    if (endpoint.url.empty() != endpoint.file.has_value())
+        return failure("must have exactly one of url and file");
+    if (!endpoint.file) return check_bus_url(endpoint.url);
+    if (endpoint.worker_id || endpoint.pool) return failure("worker_id and pool apply only to a url");
+    return endpoint.file->empty() ? failure("file must not be empty") : Result<void>{};
 }
 
 Result<void> check_pool(ListedPool& pool, bool complete) {
@@ -138,9 +136,13 @@ EntryTable<ScrapeEntry> table_of(const std::vector<ScrapeEntry>&) {
 
 EntryTable<BusEndpoint> table_of(const std::vector<BusEndpoint>&) {
     using E = BusEndpoint;
-    return {{.single = true, .required = "url", .expected = "{url, role, worker_id} or a url"},
-            {entry_row<E, &E::url>("url"), role_row<E>(), entry_row<E, &E::worker_id>("worker_id"),
-             entry_row<E, &E::pool>("pool")},
+    auto url = entry_row<E, &E::url>("url");
+    url.get = [](const E& e) { return e.file ? FieldValue{} : FieldValue{e.url}; };
+    return {{.single = true,
+             .expected = "{url, role, worker_id}, {file, role} or a url",
+             .schema = R"({"oneOf": [{"required": ["url"]}, {"required": ["file"]}]})"},
+            {url, role_row<E>(), entry_row<E, &E::worker_id>("worker_id"), entry_row<E, &E::pool>("pool"),
+             entry_row<E, &E::file>("file")},
             check_endpoint};
 }
 

@@ -26,11 +26,11 @@ std::string_view pop_line(std::string_view& text) {
     return trim_blanks(line, " \t");
 }
 
-Result<void> add_target(TargetLine target, TargetLines& out) {
+Result<void> add_target(TargetLine target, std::string_view scheme, TargetLines& out) {
     if (out.size() == max_scrape_targets)
         return document_failure(target.line,
                                 "exceeds the limit of " + std::to_string(max_scrape_targets) + " targets");
-    auto url = target_url(target.url);
+    auto url = target_url(target.url, scheme);
     if (!url) return document_failure(target.line, url.error().message);
     target.url = std::move(*url);
     out.push_back(std::move(target));
@@ -40,7 +40,7 @@ Result<void> add_target(TargetLine target, TargetLines& out) {
 struct GroupLabels {
     std::optional<Role> role{};
     std::optional<std::string> worker_id{};
-    std::string scheme = "http";
+    std::string scheme{};
     std::string path{};
 };
 
@@ -67,11 +67,12 @@ Result<void> read_group_labels(const Node& map, GroupLabels& out) {
     return {};
 }
 
-Result<void> add_group(const Node& group, TargetLines& out) {
-    if (const auto* url = std::get_if<std::string>(&group.scalar)) return add_target({group.line, *url}, out);
+Result<void> add_group(const Node& group, std::string_view scheme, TargetLines& out) {
+    if (const auto* url = std::get_if<std::string>(&group.scalar))
+        return add_target({group.line, *url}, scheme, out);
     const char* expected = "expected a URL or {targets: [HOST:PORT, ...], labels: {...}}";
     const Node* targets = nullptr;
-    GroupLabels labels;
+    GroupLabels labels{.scheme = std::string{scheme}};
     for (std::size_t i = 0; i < group.keys.size(); ++i) {
         const Node& value = group.items[i];
         const bool null = value.kind == Node::Kind::scalar && value.scalar == FieldValue{};
@@ -89,13 +90,13 @@ Result<void> add_group(const Node& group, TargetLines& out) {
         if (text == nullptr) return document_failure(item.line, "expected HOST:PORT or a URL");
         const bool full = text->find('/') != std::string::npos;
         const std::string url = full ? *text : labels.scheme + "://" + *text + labels.path;
-        if (auto added = add_target({item.line, url, labels.role, labels.worker_id}, out); !added)
+        if (auto added = add_target({item.line, url, labels.role, labels.worker_id}, scheme, out); !added)
             return added;
     }
     return {};
 }
 
-Result<TargetLines> parse_groups(std::string_view text) {
+Result<TargetLines> parse_groups(std::string_view text, std::string_view scheme) {
     auto root = parse_json(text);
     if (!root) {
         // The YAML parser blames line 1 for JSON that is cut off.
@@ -108,7 +109,8 @@ Result<TargetLines> parse_groups(std::string_view text) {
                                 "expected a list, such as [{\"targets\": [\"HOST:PORT\"]}]");
     TargetLines targets;
     for (const Node& group : root->items) {
-        if (const auto added = add_group(group, targets); !added) return tl::unexpected{added.error()};
+        if (const auto added = add_group(group, scheme, targets); !added)
+            return tl::unexpected{added.error()};
     }
     return targets;
 }
@@ -120,7 +122,7 @@ bool starts_document(std::string_view line) {
 
 }  // namespace
 
-Result<std::string> target_url(std::string_view text) {
+Result<std::string> target_url(std::string_view text, std::string_view scheme) {
     if (text.find('@') != std::string_view::npos)
         return failure("a URL must not contain credentials; use scrape.token_file");
     const std::string_view query = text.substr(std::min(text.find('?'), text.size()));
@@ -129,9 +131,19 @@ Result<std::string> target_url(std::string_view text) {
             "the only query that a URL can have is ?model=NAME; for credentials, use scrape.token_file");
     if (is_visible_ascii(text) && text.find_first_of(",;\"#") == std::string_view::npos) {
         if (text.find("://") != std::string_view::npos) return std::string{text};
-        if (host_port(std::string{text.substr(0, text.find('/'))})) return "http://" + std::string{text};
+        if (host_port(std::string{text.substr(0, text.find('/'))}))
+            return std::string{scheme} + "://" + std::string{text};
     }
     return failure("expected one URL or HOST:PORT, not \"" + excerpt(text) + "\"");
+}
+
+Result<void> check_bus_url(const std::string& url) {
+    const auto has_scheme = [&url](std::string_view s) { return url.starts_with(s) && url != s; };
+    const auto address = has_scheme("tcp://") ? host_port(url.substr(6)) : std::nullopt;
+    if (has_scheme("ipc://") || has_scheme("inproc://") || (address && address->port > 0)) return {};
+    if (url.find('@') != std::string::npos)
+        return failure("url must be tcp://host:port or ipc://path, without credentials");
+    return failure("url must be tcp://host:port or ipc://path, not \"" + excerpt(url) + "\"");
 }
 
 Result<void> check_worker_id(std::string_view id) {
@@ -140,7 +152,7 @@ Result<void> check_worker_id(std::string_view id) {
     return failure("worker_id must be 1 to 253 ASCII characters without spaces");
 }
 
-Result<std::vector<TargetLine>> parse_target_file(std::string_view text) {
+Result<std::vector<TargetLine>> parse_target_file(std::string_view text, std::string_view scheme) {
     if (text.size() > config_bytes_max)
         return document_failure(
             1, "the file exceeds the limit of " + std::to_string(config_bytes_max) + " bytes");
@@ -153,11 +165,11 @@ Result<std::vector<TargetLine>> parse_target_file(std::string_view text) {
         const std::string_view line = pop_line(rest);
         if (line.empty()) continue;
         if (targets.empty() && starts_document(line)) {
-            auto groups = parse_groups(plain);
+            auto groups = parse_groups(plain, scheme);
             if (!groups) groups.error().message += whitespace_hint(plain, groups.error().message);
             return groups;
         }
-        if (const auto added = add_target({number, std::string{line}}, targets); !added)
+        if (const auto added = add_target({number, std::string{line}}, scheme, targets); !added)
             return tl::unexpected{added.error()};
     }
     if (targets.empty())

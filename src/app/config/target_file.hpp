@@ -1,4 +1,5 @@
-// Parses a file of scrape targets: one URL per line, or a JSON or YAML list in Prometheus' file_sd format.
+// Parses a file of scrape targets or FPM endpoints: one URL per line, or a JSON or YAML list in Prometheus'
+// file_sd format.
 #pragma once
 
 #include <cstddef>
@@ -22,10 +23,12 @@ struct TargetLine {
 };
 
 // Errors start with the line number. A file without targets is an error, unless it is an explicit empty list.
-Result<std::vector<TargetLine>> parse_target_file(std::string_view text);
+// `scheme` is that of HOST:PORT.
+Result<std::vector<TargetLine>> parse_target_file(std::string_view text, std::string_view scheme = "http");
 
 // Adds the scheme to HOST:PORT. Errors never quote text that may hold a secret.
-Result<std::string> target_url(std::string_view text);
+Result<std::string> target_url(std::string_view text, std::string_view scheme = "http");
+Result<void> check_bus_url(const std::string& url);
 Result<void> check_worker_id(std::string_view);
 
 }  // namespace dynaplan::app

@@ -6,6 +6,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "app/adapters/endpoint_files.hpp"
 #include "app/adapters/kube_access.hpp"
 #include "app/adapters/live_traffic.hpp"
 #include "app/adapters/preflight.hpp"
@@ -111,6 +112,10 @@ private:
             if (endpoint.url.starts_with("inproc://"))
                 refuse(Scope::everywhere,
                        "bus.endpoints: inproc:// cannot reach an engine; use tcp:// or ipc://", cannot_open);
+            if (!endpoint.file || mode_ == PreflightMode::serve) continue;  // it waits for a valid file
+            if (const auto listed = file_channels(config_, endpoint, read_watched_file(*endpoint.file));
+                !listed)
+                warn("bus.endpoints: " + listed.error().message);
         }
         if (const auto tls = check_traffic_certificates(loaded_); !tls)
             refuse(Scope::this_host, tls.error().message, cannot_open);

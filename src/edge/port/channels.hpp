@@ -14,6 +14,7 @@ struct Channel {
     std::string key;           // of the record, unique; connections are kept by it
     std::string url;           // "tcp://10.0.0.7:41234"
     std::optional<Role> role;  // where the record's component tells it
+    std::string worker_id{};   // for an engine's reports that have none
     bool operator==(const Channel&) const = default;
 };
 

@@ -6,17 +6,14 @@
 
 namespace dynaplan::bus {
 
-EngineHop::EngineHop(boost::asio::io_context& io, zmq::context_t& context,
-                     const std::vector<HopEndpoint>& endpoints, port::EventSink& sink,
+EngineHop::EngineHop(boost::asio::io_context& io, zmq::context_t& context, port::EventSink& sink,
                      port::BusCounts& counts, const port::WorkerDirectory* directory)
     : io_{io},
       context_{context},
       counts_{counts},
       intake_{sink, counts, directory},
       links_{sink, counts},
-      endpoints_{endpoints},
       self_{std::make_shared<EngineHop*>(this)} {
-    if (endpoints.size() <= small_fleet_endpoints) return;
     shared_.emplace(
         io, context, ZmqOptions{.counts = &counts}, directory == nullptr,
         [this](std::optional<Role> role, std::span<const std::string_view> frames) {
@@ -29,41 +26,67 @@ Result<std::unique_ptr<EngineHop>> EngineHop::open(boost::asio::io_context& io, 
                                                    const std::vector<HopEndpoint>& endpoints,
                                                    port::EventSink& sink, port::BusCounts& counts,
                                                    const port::WorkerDirectory* directory) {
-    std::unique_ptr<EngineHop> hop{new EngineHop{io, context, endpoints, sink, counts, directory}};
-    std::string problems;
+    std::unique_ptr<EngineHop> hop{new EngineHop{io, context, sink, counts, directory}};
     for (std::size_t i = 0; i < endpoints.size(); ++i) {
         const std::string key = std::to_string(i);
-        hop->links_.add(key, endpoints[i].url);
-        if (const auto connected = hop->connect(key, endpoints[i]); !connected)
+        hop->channels_[key] = {key, endpoints[i].url, endpoints[i].role, endpoints[i].worker_id};
+    }
+    std::string problems;
+    for (std::size_t i = 0; i < endpoints.size(); ++i) {
+        const port::Channel& channel = hop->channels_[std::to_string(i)];
+        hop->links_.add(channel.key, channel.url);
+        if (const auto connected = hop->connect(channel); !connected)
             problems += (problems.empty() ? "" : "; ") + connected.error().message;
     }
     if (!problems.empty()) return failure(problems);
     return hop;
 }
 
-Result<void> EngineHop::connect(const std::string& key, const HopEndpoint& endpoint) {
-    if (shared_) return shared_->connect(endpoint.role, key, endpoint.url);
-    std::unique_ptr<ZmqSubscriber>& socket = separate_[endpoint.url];
+Result<void> EngineHop::connect(const port::Channel& channel) {
+    if (shared_ && channels_.size() > small_fleet_endpoints)
+        return shared_->connect(channel.role, channel.key, channel.url);
+    std::unique_ptr<ZmqSubscriber>& socket = separate_[channel.url];
     if (!socket) {
         auto opened = ZmqSubscriber::open(
             io_, context_, {.counts = &counts_},
-            [this, role = endpoint.role, name = WorkerName{endpoint.url, endpoint.worker_id}](
+            [this, role = channel.role, name = WorkerName{channel.url, channel.worker_id}](
                 std::span<const std::string_view> frames) mutable { take(role, frames, &name); },
             [this](std::string_view link, bool up) { links_.set(link, up); });
         if (!opened) return tl::unexpected{opened.error()};
         socket = std::move(*opened);
     }
-    return socket->connect(key, endpoint.url);
+    return socket->connect(channel.key, channel.url);
+}
+
+void EngineHop::link(const port::Channel& channel) {
+    const auto connected = connect(channel);
+    if (!connected) counts_.error("channel_address");
+    links_.add(channel.key, channel.url, connected ? "" : connected.error().message);
+}
+
+void EngineHop::channel_added(const port::Channel& channel) {
+    if (const auto known = channels_.find(channel.key); known != channels_.end() && known->second == channel)
+        return;
+    channel_removed(channel.key);
+    link(channels_[channel.key] = channel);
+}
+
+void EngineHop::channel_removed(std::string_view key) {
+    const auto place = channels_.find(key);
+    if (place == channels_.end()) return;
+    const port::Channel gone = std::move(channels_.extract(place).mapped());
+    if (separate_.erase(gone.url) == 0 && shared_) shared_->disconnect(gone.role, gone.key, gone.url);
+    links_.remove(gone.key);
 }
 
 void EngineHop::separate_sockets() {
     if (!shared_) return;
     shared_.reset();
-    for (std::size_t i = 0; i < endpoints_.size(); ++i) {
-        const std::string key = std::to_string(i);
-        const auto connected = connect(key, endpoints_[i]);
-        links_.add(key, endpoints_[i].url, connected ? "" : connected.error().message);
+    std::vector<port::Channel> sharing;
+    for (const auto& [key, channel] : channels_) {
+        if (!separate_.contains(channel.url)) sharing.push_back(channel);
     }
+    for (const port::Channel& channel : sharing) link(channel);
 }
 
 // Topic and sequence are not looked at: the payload's own counter tells what was lost.

@@ -21,6 +21,7 @@
 #include "bus/zmq/role_subscribers.hpp"
 #include "core/result.hpp"
 #include "port/bus_counts.hpp"
+#include "port/channels.hpp"
 #include "port/event_sink.hpp"
 #include "port/workers.hpp"
 
@@ -32,7 +33,7 @@ struct HopEndpoint {
     std::string worker_id{};  // for reports that have none; if empty, the address is used
 };
 
-class EngineHop {
+class EngineHop final : public port::ChannelSink {
 public:
     // Up to this many endpoints get separate sockets from the start.
     static constexpr std::size_t small_fleet_endpoints = 16;
@@ -44,10 +45,16 @@ public:
                                                    port::BusCounts&,
                                                    const port::WorkerDirectory* directory = nullptr);
 
+    // A channel's address must differ from all others. One that cannot be used is counted and named.
+    void channel_added(const port::Channel&) override;
+    void channel_removed(std::string_view key) override;
+    [[nodiscard]] LinkTable& links() { return links_; }
+
 private:
-    EngineHop(boost::asio::io_context&, zmq::context_t&, const std::vector<HopEndpoint>&, port::EventSink&,
-              port::BusCounts&, const port::WorkerDirectory*);
-    Result<void> connect(const std::string& key, const HopEndpoint&);
+    EngineHop(boost::asio::io_context&, zmq::context_t&, port::EventSink&, port::BusCounts&,
+              const port::WorkerDirectory*);
+    Result<void> connect(const port::Channel&);
+    void link(const port::Channel&);
     void separate_sockets();
     void take(std::optional<Role>, std::span<const std::string_view> frames, WorkerName* sender);
 
@@ -56,8 +63,8 @@ private:
     port::BusCounts& counts_;
     FpmIntake intake_;
     LinkTable links_;
-    std::vector<HopEndpoint> endpoints_;
-    std::optional<RoleSubscribers> shared_;
+    std::map<std::string, port::Channel, std::less<>> channels_;      // by key
+    std::optional<RoleSubscribers> shared_;                           // none once a report had no worker_id
     std::map<std::string, std::unique_ptr<ZmqSubscriber>> separate_;  // by address
     std::shared_ptr<EngineHop*> self_;                                // posted handlers hold it weakly
 };

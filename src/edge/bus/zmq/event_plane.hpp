@@ -49,6 +49,7 @@ public:
 
     void channel_added(const port::Channel&) override;
     void channel_removed(std::string_view key) override;
+    [[nodiscard]] LinkTable& links() { return links_; }
 
 private:
     struct Connection {

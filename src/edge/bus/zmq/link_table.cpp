@@ -45,13 +45,19 @@ void LinkTable::set(std::string_view key, bool up) {
     settle();
 }
 
+void LinkTable::set_partial(bool partial) {
+    if (std::exchange(partial_, partial) != partial) settle();
+}
+
+bool LinkTable::is_up(std::string_view key) const { return links_.contains(key) && !down_.contains(key); }
+
 // The event comes last: whoever takes it may change the table.
 void LinkTable::settle() {
     const bool any_up = down_.size() < links_.size();
     counts_.connected = any_up;
     counts_.trouble = trouble();
     const bool outage = !any_up && lost_ > 0;
-    const bool wanted = told_ever_ ? !outage : any_up;
+    const bool wanted = !partial_ && (told_ever_ ? !outage : any_up);
     if (wanted == told_) return;
     told_ever_ = true;
     told_ = wanted;

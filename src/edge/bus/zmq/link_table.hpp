@@ -5,6 +5,7 @@
 // Outage (BusChanged{false}): publishers that were there are not, and no other is. A publisher that has not
 // answered yet is no outage, nor is a bus that knows no publisher; neither is connected. An outage ends when
 // one is up, or when all lost ones are taken off the table: then discovery says that they are gone for good.
+// It is also an outage while whoever lists the publishers says that some may be unheard.
 //
 // The loop's thread.
 #pragma once
@@ -29,6 +30,9 @@ public:
     void add(const std::string& key, std::string address, std::string problem = {});
     void remove(std::string_view key);
     void set(std::string_view key, bool up);
+    void set_partial(bool partial);
+
+    [[nodiscard]] bool is_up(std::string_view key) const;
 
 private:
     struct Link {
@@ -46,6 +50,7 @@ private:
     std::map<std::string, Link, std::less<>> links_;
     std::set<std::string, std::less<>> down_;  // keys
     std::size_t lost_ = 0;                     // down, and were up
+    bool partial_ = false;
     bool told_ever_ = false;
     bool told_ = false;
 };
