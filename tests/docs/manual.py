@@ -28,6 +28,8 @@ TESTED_BY = {
     "docs/benchmarks/dynamo-planner.md": "tests/integration/dynamo/comparison_test.py",
     "docs/concepts/scaling.md#load-tests-and-outages": "tests/program/forget_program_test.py",
     "docs/guides/batch.md": "tests/program/batch_program_test.py",
+    "docs/guides/dynamo-tutorial.md": "tests/integration/dynamo/tutorial_test.py",
+    "docs/examples/slurm/": "tests/integration/slurm/slurm_test.py",
     "docs/guides/estimate.md": "tests/program/estimate_program_test.py",
     "docs/guides/history.md": "tests/program/history_program_test.py",
     "README.md#scale-a-model-on-kubernetes": "tests/integration/kubernetes/readme_test.py",

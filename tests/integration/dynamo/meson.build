@@ -13,3 +13,5 @@ test('planner comparison', find_program('python3'), suite: 'program', timeout: 1
   args: [files('comparison_test.py'), 'Report', 'Cache'], env: {'DYNAPLAN': dynaplan.full_path()})
 test('planner comparison replay', find_program('python3'), suite: ['long', 'long-dynamo-old'], timeout: 1800, depends: [dynaplan],
   args: [files('comparison_test.py'), 'Replay'], env: {'DYNAPLAN': dynaplan.full_path()})
+test('dynamo tutorial', find_program('python3'), suite: ['long', 'long-dynamo-1'], timeout: 1200, is_parallel: false, depends: [dynaplan],
+  args: ['-B', files('tutorial_test.py'), meson.project_build_root() / 'dynamo/tutorial'], env: {'DYNAPLAN': dynaplan.full_path()})
