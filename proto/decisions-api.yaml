@@ -1483,6 +1483,8 @@ components:
             long_prompt_tokens: {type: number, description: The uncached tokens from which a prompt does.}
             forecast_error: {type: number, minimum: 0, description: The mean relative distance of the load from the forecast of one startup time earlier.}
             most_load: {type: number, description: "The most that the load can be, if that would need more replicas than load, which is the least."}
+            sparse_engines: {type: integer, minimum: 1, description: "Engines whose FPMs show too few passes. The role's load, rates and capacity are then left out."}
+            requests_uncounted: {type: boolean, description: "Sampled FPMs show the load, but not the requests. The role's rates are then left out."}
             burst_floor: {type: number, description: "The tuned minimum, which the forecast does not go below."}
             horizon_s: {type: number, minimum: 0}
             traffic_disagrees: {type: boolean, description: The last traffic reading contradicts the engines and is ignored.}

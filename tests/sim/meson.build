@@ -18,6 +18,9 @@ foreach loops : [['default preset', '*/default_preset_*', '*never start*,*a cras
     test(loops[0] + ', sample', loops_test, args: ['--source-file=' + loops[1], '--test-case=' + loops[2]], suite: 'sim', timeout: 120)
   endif
 endforeach
+sampled_reports_test = executable('sampled_reports_test', 'sampled_reports_test.cpp', include_directories: include_directories('..'),
+  dependencies: [trial_dep, explain_dep, test_dep])
+test('sampled reports', sampled_reports_test, suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 900)
 subdir('rules')
 test('scraped vLLM', loops_test, args: '--source-file=*/scraped_vllm_test.cpp', suite: 'sim', timeout: 300)
 test('capacity and SGLang', loops_test, args: '--source-file=*/capacity_test.cpp,*/scraped_sglang_test.cpp', suite: 'sim', timeout: 300)

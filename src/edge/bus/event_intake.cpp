@@ -32,7 +32,7 @@ void EventIntake::take(std::optional<Role> role, const wire::Envelope& envelope)
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     counts_.lag(std::chrono::duration<double>{now}.count() -
                 static_cast<double>(envelope.published_at) / ms_per_second);
-    fpm_.take(role, envelope.payload);
+    fpm_.take(role, envelope.payload, nullptr, &envelope);
 }
 
 }  // namespace dynaplan::bus

@@ -11,7 +11,8 @@ FpmIntake::FpmIntake(port::EventSink& sink, port::BusCounts& counts, const port:
     event_.body.emplace<FpmArrived>();
 }
 
-std::string_view FpmIntake::take(std::optional<Role> role, std::string_view payload, WorkerName* sender) {
+std::string_view FpmIntake::take(std::optional<Role> role, std::string_view payload, WorkerName* sender,
+                                 const wire::Envelope* envelope) {
     wire::FpmResult result = wire::decode_fpm(payload, decoded_);
     if (!result && result.error() == wire::FpmError::wrong_type)
         counts_.mistyped_field = wire::mistyped_field(payload);
@@ -26,7 +27,7 @@ std::string_view FpmIntake::take(std::optional<Role> role, std::string_view payl
     }
     if (!role) return refuse("unknown_role");
     ++counts_.decoded;
-    count_gap(decoded_.fpm);
+    count_gap(decoded_.fpm, envelope);
     auto& arrived = std::get<FpmArrived>(event_.body);
     arrived.role = *role;
     std::swap(arrived.fpm, decoded_.fpm);  // both keep their room for the next one
@@ -40,7 +41,10 @@ std::string_view FpmIntake::refuse(std::string_view cause) {
 }
 
 // A smaller counter means that the publisher has started anew, which is no loss (specification 1.5).
-void FpmIntake::count_gap(const Fpm& fpm) {
+void FpmIntake::count_gap(const Fpm& fpm, const wire::Envelope* envelope) {
+    const auto count = [&](std::uint64_t skipped) {
+        counts_.gaps += envelope != nullptr ? losses_.among(skipped, *envelope) : skipped;
+    };
     const std::int64_t counter = fpm.pass.counter_id;
     const std::size_t hash = hash_of(fpm.worker_id, fpm.dp_rank);
     const auto place = table_.find(hash, [&](std::uint32_t i) {
@@ -53,11 +57,11 @@ void FpmIntake::count_gap(const Fpm& fpm) {
         }
         table_.insert(hash, static_cast<std::uint32_t>(last_.size()));
         last_.push_back({{fpm.worker_id, fpm.dp_rank}, counter});
-        return;
+        return count(0);
     }
     // Both are at least 0, and the last one may be the largest there is.
     std::int64_t& last = last_[*place].counter_id;
-    if (counter - 1 > last) counts_.gaps += static_cast<std::uint64_t>(counter - 1 - last);
+    if (counter > last) count(static_cast<std::uint64_t>(counter - 1 - last));
     last = counter;
 }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "bus/message_losses.hpp"
 #include "bus/worker_name.hpp"
 #include "core/engine.hpp"
 #include "core/event.hpp"
@@ -28,7 +29,9 @@ public:
 
     // One payload; `role` where the address or subject that it came over tells it. Returns the cause when it
     // was refused (and counted), empty when it was handed on. `sender` replaces an empty worker_id.
-    std::string_view take(std::optional<Role> role, std::string_view payload, WorkerName* sender = nullptr);
+    // Without the payload's `envelope`, every gap in a counter is a loss.
+    std::string_view take(std::optional<Role> role, std::string_view payload, WorkerName* sender = nullptr,
+                          const wire::Envelope* envelope = nullptr);
 
 private:
     struct LastReport {
@@ -41,7 +44,7 @@ private:
     // Real ids have at most twenty digits; what is kept by id must not grow with what a stranger sends.
     static constexpr std::size_t worker_id_bytes_most = 256;
 
-    void count_gap(const Fpm&);
+    void count_gap(const Fpm&, const wire::Envelope*);
     std::string_view refuse(std::string_view cause);
 
     port::EventSink& sink_;
@@ -51,6 +54,7 @@ private:
     Event event_;
     std::vector<LastReport> last_;
     KeyTable table_;  // of last_
+    MessageLosses losses_;
 };
 
 }  // namespace dynaplan::bus

@@ -51,6 +51,7 @@ std::vector<NewsLine> News::look() {
                 pool_logs_[role].update(name_of(role), *why->stages, advisory_, tick_at_, lines);
                 safety_logs_[role].update(name_of(role), *why->stages, tick_at_, lines);
                 wrong_limits_.update(name_of(role), why->stages->capacity, lines);
+                look_at_sampling(role, why->stages->demand, lines);
             }
         }
     }
@@ -101,6 +102,12 @@ void News::look_at_capability(Role role, std::vector<NewsLine>& lines) {
     if (!why || why->missing_capability.empty() || std::exchange(logged_capability_[role], true)) return;
     lines.push_back({true, fmt::format("{}load scaling is limited because {}", name_of(role).prefix(),
                                        explain::missing_capability_text(role, *why))});
+}
+
+void News::look_at_sampling(Role role, const DemandResult& demand, std::vector<NewsLine>& lines) {
+    const auto found = explain::sampling_condition(demand);
+    if (found && logged_sampling_[role].insert(found->subject).second)
+        lines.push_back({true, name_of(role).prefix() + found->text()});
 }
 
 void News::look_at_journal(std::vector<NewsLine>& lines) {

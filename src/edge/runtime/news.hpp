@@ -37,6 +37,7 @@ private:
     void look_at_recommendation(Role, std::vector<NewsLine>&);
     void look_at_target(Role, std::vector<NewsLine>&);
     void look_at_capability(Role, std::vector<NewsLine>&);
+    void look_at_sampling(Role, const DemandResult&, std::vector<NewsLine>&);
     void look_at_journal(std::vector<NewsLine>&);
 
     const Service& service_;
@@ -50,6 +51,7 @@ private:
     bool logged_journal_drops_ = false;
     bool journal_degraded_ = false;
     PerRole<bool> logged_capability_;
+    PerRole<std::set<std::string>> logged_sampling_;
     std::uint64_t stalls_ = 0;
     std::uint64_t windows_ = 0;
     bool advised_ = false;  // on the throughput interval

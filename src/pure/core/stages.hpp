@@ -96,6 +96,8 @@ struct DemandResult {
     std::optional<double> long_prompt_share{};
     std::optional<double> long_prompt_tokens{};
     std::optional<double> most_load{};  // if `load` is only the least, and the difference matters
+    std::int64_t sparse_engines = 0;    // they report too few of their passes to be measured
+    bool requests_uncounted = false;    // the reports show the load, but not how many requests make it up
 };
 
 // A batch limit that was given for the engines, and the one that they show.

@@ -98,7 +98,7 @@ std::optional<Condition> hold_condition(const ModelFacts& facts, const Hold& hol
                 (hold.deadline &&
                  *hold.deadline - hold.since < facts.config.policy.engine_silent + first_reports) ||
                 facts.silent_since[hold.role] || !facts.scrape_error.empty() || why.ready == Replicas{0} ||
-                has_stuck(facts, hold.role))
+                has_stuck(facts, hold.role) || (why.stages && why.stages->demand.sparse_engines > 0))
                 return std::nullopt;
             return Condition{Type::metrics_missing,
                              "Some engines report no metrics, which blocks scale-downs.",
@@ -316,10 +316,24 @@ Condition obstacle_condition(const ObstacleResult& obstacle) {
     return found;
 }
 
+std::optional<Condition> sampling_condition(const DemandResult& demand) {
+    if (demand.sparse_engines > 0)
+        return Condition{Type::metrics_missing,
+                         "The load and the capacity are unknown, because the FPMs of " +
+                             pluralized(demand.sparse_engines, "engine") + " show too few passes.",
+                         "On the workers, set DYN_FPM_PUBLISH_MODE=full, or DYN_FPM_MODE=full for a trace.",
+                         "sampled"};
+    if (!demand.requests_uncounted) return std::nullopt;
+    return Condition{Type::metrics_missing,
+                     "The request rate is unknown, because requests come and go between the FPMs.",
+                     "On the workers, set DYN_FPM_PUBLISH_MODE=full.", "uncounted", Severity::notice};
+}
+
 Conditions stage_conditions(const Stages& s, std::optional<TimePoint> now) {
     Conditions out;
     for (std::string& finding : pool_findings(s)) out.push_back(remark(std::move(finding)));
     std::ranges::transform(s.obstacles, std::back_inserter(out), obstacle_condition);
+    if (auto found = sampling_condition(s.demand)) out.push_back(std::move(*found));
     if (s.safety)
         out.push_back({Type::safety_limit, "A safety limit " + safety_change(*s.safety, s.limit.replicas)});
     const auto name = [](const EngineKey& engine) {

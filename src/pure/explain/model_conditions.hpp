@@ -59,6 +59,8 @@ struct ModelFacts {
 
 // Those that the stages of one role have found.
 [[nodiscard]] Conditions stage_conditions(const Stages&, std::optional<TimePoint> now);
+// Set if the engines report too few of their passes for a figure.
+[[nodiscard]] std::optional<Condition> sampling_condition(const DemandResult&);
 [[nodiscard]] Condition obstacle_condition(const ObstacleResult&);
 // Set if even an idle replica missed the TTFT target (prefill) or the ITL target (decode). An overloaded
 // role shows too little of an idle replica to say so.

@@ -38,6 +38,13 @@ std::optional<ReasonText> refusal_text(const Stages& stages) {
     }
 }
 
+// Such engines count as silent, although they report.
+std::optional<ReasonText> sampling_text(Reason reason, const Stages& stages) {
+    const bool unheard = reason == Reason::no_fpm_data || reason == Reason::engines_missing;
+    if (!unheard || stages.demand.sparse_engines == 0) return std::nullopt;
+    return ReasonText{"the FPMs show too few passes", "they show more"};
+}
+
 // The reasons that the default policy words differently from the classic one.
 ReasonText default_policy_text(Reason reason) {
     using enum Reason;
@@ -167,6 +174,7 @@ ReasonText reason_text(Reason reason) {
 
 ReasonText reason_text(Reason reason, const Stages& stages) {
     if (reason == Reason::safety_limit && stages.safety) return {safety_cause(stages.safety->limit)};
+    if (const auto text = sampling_text(reason, stages)) return *text;
     const bool refuses =
         reason == Reason::scale_down_refused_consolidation || reason == stages.stabilize.reason;
     if (const auto text = refuses ? refusal_text(stages) : std::nullopt) return *text;
@@ -180,7 +188,8 @@ ReasonText reason_text(Reason reason, const Stages& stages) {
 }
 
 ReasonText hold_text(Reason reason, const RoleWhy& why) {
-    return why.stages ? default_policy_text(reason) : reason_text(reason);
+    if (!why.stages) return reason_text(reason);
+    return sampling_text(reason, *why.stages).value_or(default_policy_text(reason));
 }
 
 std::string hold_effect(Reason hold, bool scaling) {

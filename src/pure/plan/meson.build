@@ -1,6 +1,6 @@
 plan_sources = files('agenda.cpp', 'measure_only.cpp', 'planner.cpp', 'planner_carry_over.cpp', 'planner_pools.cpp', 'planner_state.cpp', 'planner_tick.cpp')
 
-plan_sources += files('fleet/dialect.cpp', 'fleet/guard.cpp', 'fleet/guard_decisions.cpp', 'fleet/guard_version_1.cpp', 'fleet/role_fleet.cpp',
+plan_sources += files('fleet/dialect.cpp', 'fleet/gaps.cpp', 'fleet/guard.cpp', 'fleet/guard_decisions.cpp', 'fleet/guard_version_1.cpp', 'fleet/role_fleet.cpp',
     'planner_limits.cpp', 'sizing/fleet_limits.cpp', 'fleet/pool_fleets.cpp', 'fleet/roster.cpp', 'fleet/tracker.cpp')
 
 plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 'demand/forecast_span.cpp')

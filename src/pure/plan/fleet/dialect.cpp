@@ -34,6 +34,10 @@ constexpr double cache_in_use = 0.02;
 constexpr double usual_scrape_s = 1.0;   // what the first report of a scraped engine covers
 constexpr double full_mean_share = 0.5;  // of the token limit; many passes behind such a mean were full
 constexpr double fewest_passes = 1e-3;
+constexpr double level_window = 100.0;  // reports
+constexpr double negligible_share = 1e-6;
+constexpr double rarely_replaced = 0.05;  // of the gaps; with more, their growth can pass for speculation
+constexpr double often_replaced = 0.12;   // with more, a tenth of the admissions leave no trace
 
 std::int64_t bounded(std::int64_t count) { return std::min(count, largest_count); }
 
@@ -51,6 +55,13 @@ bool is_health_check(const model::PassShape& shape, double context, const model:
     return tokens > 0.0 && tokens <= check_tokens && shape.batch <= 1.0 && before.tokens <= check_tokens;
 }
 
+// The reports that a late one was overtaken by are not missing.
+double skipped_before(const Dialect::Engine& e, std::int64_t counter) {
+    const std::int64_t last =
+        counter > e.highest_counter ? std::max(e.highest_counter, e.counter) : e.counter;
+    return std::max(0.0, static_cast<double>(counter) - static_cast<double>(last) - 1.0);
+}
+
 bool stayed_busy(const Dialect::Engine& e, const PassFacts& facts) {
     return !e.queue.empty() || std::min(e.last.batch, facts.shape.batch) >= continuous_batch;
 }
@@ -61,10 +72,11 @@ double longest_pass(const Dialect::Engine& e, Seconds late, TimePoint now) {
     return std::clamp((now - e.passed_at + late).count(), shortest_pass_s, longest_pass_s);
 }
 
-// The tokens that each request gained between two passes of the same batch size.
-std::optional<double> growth_of(const model::PassShape& before, const model::PassShape& after) {
+// The tokens that each request gained in each of the `passes` between two of the same batch size.
+std::optional<double> growth_of(const model::PassShape& before, const model::PassShape& after,
+                                double passes) {
     if (after.batch <= 0.0 || after.batch != before.batch) return std::nullopt;
-    return (after.kv - before.kv) / after.batch;
+    return (after.kv - before.kv) / (after.batch * passes);
 }
 
 // Reports that come faster than their passes ran are the late ones of a pause. Once a report does not, the
@@ -77,10 +89,10 @@ double settle_pause(Dialect::Engine& e, double seconds, double elapsed) {
     return 0.0;
 }
 
-// Elapsed time bounds what a report can stand for. An engine that had work before and after a pause in its
-// reports was busy throughout. `adjacent`: no pass can lie between this report and the last.
-double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, double elapsed, double overhead,
-                 bool adjacent) {
+// The passes that a report stands for although the counter has no gap. An engine that had work before and
+// after a pause in its reports was busy throughout. `adjacent`: no pass can lie between this report and the
+// last.
+double weight_of(Dialect::Engine& e, const PassFacts& facts, double elapsed, double overhead, bool adjacent) {
     if (facts.seconds <= 0.0 || !e.baseline) {
         e.paused = 0.0;
         return 1.0;
@@ -89,15 +101,26 @@ double weight_of(Dialect::Engine& e, const PassFacts& facts, double reports, dou
     e.unexplained += elapsed / overhead;
     const double fitting = e.unexplained / facts.seconds;
     const bool thinned = stayed_busy(e, facts) && fitting >= 2.0 && !adjacent;
-    // A pause counts at once if the counter shows the loss, or if most reports have lately been dropped.
-    const bool lost = thinned && (reports > 1.0 || e.dropped_s + dropped > facts.seconds);
-    double weight = std::max(1.0, lost ? fitting : std::min(fitting, reports));
+    // A pause counts at once if most reports have lately been dropped.
+    const bool lost = thinned && e.dropped_s + dropped > facts.seconds;
+    double weight = lost ? fitting : 1.0;
     if (thinned && !lost) e.paused += e.unexplained - facts.seconds;
     e.dropped_s =
         std::clamp(e.dropped_s + dropped + (lost ? weight - 2.0 : -1.0) * facts.seconds, 0.0, relay_memory_s);
     if (fitting < 1.0) weight = std::clamp(fitting + 1.0 + delivery_jitter_s / facts.seconds, 0.0, 1.0);
-    e.unexplained = std::min(e.unexplained - weight * facts.seconds, reports > 1.0 ? elapsed : 0.0);
+    e.unexplained = std::min(e.unexplained - weight * facts.seconds, 0.0);
     return (adjacent ? std::min(weight, 1.0) : weight) + dropped / facts.seconds;
+}
+
+PassFacts assumed_passes(const Dialect::Sample& like, double passes) {
+    PassFacts facts;
+    facts.assumed = true;
+    facts.weight = passes;
+    facts.shape = like.shape;
+    facts.seconds = facts.longest_s = like.seconds;
+    facts.prompts = like.prompts;
+    facts.running = like.shape.batch + like.prompts;
+    return facts;
 }
 
 PassFacts mean_pass(const PassTotals& t) {
@@ -154,78 +177,125 @@ Backlog Dialect::set_queue(Engine& e, const Backlog& queue) {
     return growth;
 }
 
-PassFacts Dialect::read(const EngineObservation& report, TimePoint now) {
+ReportFacts Dialect::read(const EngineObservation& report, TimePoint now) {
     const ForwardPass& pass = report.pass;
     Engine& e = engine_of(report, now);
     if (now - e.heard_at > silent_after_ + Seconds{pass.wall_time}) e.baseline = false;
-    const double reports = pass.counter_id > e.counter
-                               ? static_cast<double>(pass.counter_id) - static_cast<double>(e.counter)
-                               : 1.0;
+    const double skipped = skipped_before(e, pass.counter_id);
     const double elapsed = (now - e.heard_at).count();
     const double batch_before = e.last.batch;
     Backlog queue = backlog_of(canonical_queue(kind_, pass.queued));
     if (kind_ == EngineKind::prefill) queue.requests = 0.0;
 
-    PassFacts facts;
+    ReportFacts facts;
     facts.shape = model::PassShape::of(pass.scheduled);
-    if (is_health_check(facts.shape, static_cast<double>(pass.scheduled.sum_prefill_kv_tokens), e.last))
-        facts.shape = {};
+    const auto context = static_cast<double>(pass.scheduled.sum_prefill_kv_tokens);
+    if (is_health_check(facts.shape, context, e.last)) facts.shape = {};
+    if (!facts.shape.empty() && pass.wall_time > 0.0)
+        facts.seconds = std::clamp(pass.wall_time, shortest_pass_s, longest_pass(e, silent_after_, now));
+    facts.longest_s = elapsed + delivery_jitter_s;
+    fill_gap(e, skipped, elapsed, context, facts);
     if (facts.shape.empty()) {
         e.paused = 0.0;
         // After lost reports the old queue may well have been served.
-        const bool heartbeat = pass.wall_time <= 0.0 && reports <= 1.0;
+        const bool heartbeat = pass.wall_time <= 0.0 && skipped <= 0.0;
         if (heartbeat && queue.empty()) queue = e.queue;
         if (!heartbeat || (queue.empty() && now - e.passed_at >= idle_after)) e.last = {};
         if (e.queue.empty() && e.last.empty()) e.passed_at = now;
-        // Lost reports may have been passes, which the next pass then stands for.
-        e.missed =
-            now - e.passed_at < silent_after_ && !e.last.empty() ? e.missed + reports - 1.0 : reports - 1.0;
-        e.unexplained = std::min(e.unexplained + elapsed, e.missed > 0.0 ? silent_after_.count() : 0.0);
+        e.unexplained = std::min(e.unexplained + elapsed, 0.0);
     } else {
-        if (pass.wall_time > 0.0)
-            facts.seconds = std::clamp(pass.wall_time, shortest_pass_s, longest_pass(e, silent_after_, now));
-        const bool consecutive = e.baseline && reports <= 1.0;
-        const std::optional<double> growth = consecutive ? growth_of(e.last, facts.shape) : std::nullopt;
-        // These prove that no pass lies between two reports, even if a relay renumbers them.
-        const bool next_chunk = consecutive && facts.shape.has_prefill() && e.last.has_prefill() &&
-                                static_cast<double>(pass.scheduled.sum_prefill_kv_tokens) == e.last_context &&
-                                is_full(e.last);
-        const double paused_before = e.paused;
-        facts.weight = weight_of(e, facts, reports + std::exchange(e.missed, 0.0), elapsed, overhead(),
-                                 growth == 1.0 || next_chunk);
-        const bool single = facts.weight <= 1.0 && e.paused <= paused_before;
-        if (growth && elapsed < 2.0 * overhead() * facts.seconds && !e.last.has_prefill())
-            count_accepted(*growth, 1.0, facts.shape.batch);
-        if (kind_ == EngineKind::decode) {
-            facts.counted = consecutive && single;
-            facts.started = count_admissions(e.last, facts.shape);
-            if (facts.counted && e.last.batch > 0.0 &&
-                growth != 0.0) {  // unchanged KV tokens show no balance
-                const bool balanced =
-                    growth && (tokens_per_pass_ > speculating ? facts.started <= 0.0 : growth == 1.0);
-                facts.started += hidden_.take(
-                    {facts.shape.batch, facts.shape.batch - e.last.batch, facts.started, balanced},
-                    static_cast<double>(engines_.size()));
-            }
-        } else if (facts.shape.has_prefill()) {
-            count_prompts(e, pass.scheduled, consecutive, facts);
-        }
-        const bool speculated = growth >= 1.0 && growth <= most_tokens_per_pass && accept_length() && single;
-        if (facts.seconds > 0.0 && (growth == 1.0 || next_chunk || speculated)) {
-            const double kept = std::max(0.0, 1.0 - facts.seconds / overhead_window_s);
-            spacing_s_ =
-                kept * spacing_s_ + std::min((now - e.passed_at).count(), stall_factor * facts.seconds);
-            reported_s_ = kept * reported_s_ + facts.seconds;
-        }
-        e.last = facts.shape;
-        e.last_context = facts.shape.tokens + static_cast<double>(pass.scheduled.sum_prefill_kv_tokens);
-        e.passed_at = now;
+        read_pass(e, pass.scheduled, skipped, now, facts);
     }
+    e.newest = {facts.shape, facts.seconds, facts.prompts, facts.started, context};
+    if (facts.seconds > 0.0 && !facts.shape.has_prefill()) e.steady = e.newest;
     facts.running = facts.shape.batch + facts.prompts;
-    facts.longest_s = elapsed + delivery_jitter_s;
+    e.highest_counter = std::max({e.highest_counter, e.counter, pass.counter_id});
     e.counter = pass.counter_id;
     conclude(e, queue, batch_before, now, facts);
     return facts;
+}
+
+void Dialect::fill_gap(Engine& e, double skipped, double elapsed, double context, ReportFacts& facts) {
+    const Sample next{facts.shape, facts.seconds};
+    const Sample& steady = facts.seconds > 0.0 && !facts.shape.has_prefill() ? next : e.steady;
+    const ReportGaps::Gap gap{.reports = skipped,
+                              .seconds = elapsed / overhead() - facts.seconds,
+                              .last_s = e.newest.seconds,
+                              .steady_s = kind_ == EngineKind::aggregated ? steady.seconds : 0.0,
+                              .after_prompt = e.newest.shape.has_prefill(),
+                              .before_prompt = facts.shape.has_prefill()};
+    if (elapsed > 0.0) e.gaps.judge(gap, facts.shape.empty() && e.newest.shape.empty());
+    if (!e.baseline) return;
+    const ReportGaps::Passes passes = e.gaps.fill(gap);
+    if (passes.steady > 0.0) facts.missing_steady = assumed_passes(steady, passes.steady);
+    if (passes.like_last <= 0.0) return;
+    PassFacts& missing = facts.missing_like_last.emplace(assumed_passes(e.newest, passes.like_last));
+    if (kind_ == EngineKind::decode || !missing.shape.has_prefill()) return;
+    // A full pass leaves the rest of a prompt to the next one.
+    missing.full = is_full(missing.shape);
+    const bool chunked = missing.full && (reports_context_ || chunks_left_ > 0.0 || context > 0.0);
+    missing.started = chunked ? missing.prompts - 1.0 : e.newest.started;
+    missing.continued = missing.started < missing.prompts;
+    missing.cached = missing.continued ? 0.0 : e.newest.context;
+}
+
+void Dialect::read_pass(Engine& e, const ScheduledRequests& scheduled, double skipped, TimePoint now,
+                        ReportFacts& facts) {
+    const double elapsed = (now - e.heard_at).count();
+    const bool consecutive = e.baseline && skipped <= 0.0;
+    const bool after_gap = e.baseline && skipped > 0.0;
+    const std::optional<double> growth =
+        e.baseline ? growth_of(e.last, facts.shape, skipped + 1.0) : std::nullopt;
+    const auto context = static_cast<double>(scheduled.sum_prefill_kv_tokens);
+    // These prove that no pass lies between two reports, even if a relay renumbers them.
+    const bool next_chunk = consecutive && facts.shape.has_prefill() && e.last.has_prefill() &&
+                            context == e.last_context && is_full(e.last);
+    const double paused_before = e.paused;
+    if (after_gap) {
+        facts.weight = 1.0;
+        e.paused = e.unexplained = 0.0;
+    } else {
+        facts.weight = weight_of(e, facts, elapsed, overhead(), growth == 1.0 || next_chunk);
+    }
+    const bool single = facts.weight <= 1.0 && e.paused <= paused_before;
+    // The time of all passes since the last report.
+    const double seconds = facts.seconds + (after_gap ? skipped * e.newest.seconds : 0.0);
+    if (growth && !e.last.has_prefill()) {
+        const bool replaced = after_gap && (growth < 1.0 || growth > most_tokens_per_pass);
+        replaced_in_gaps_ += ((replaced ? 1.0 : 0.0) - replaced_in_gaps_) / level_window;
+        if (replaced_in_gaps_ < negligible_share) replaced_in_gaps_ = 0.0;
+        if (elapsed < 2.0 * overhead() * seconds && (consecutive || replaced_in_gaps_ < rarely_replaced))
+            count_accepted(*growth, 1.0, facts.shape.batch);
+    }
+    if (kind_ == EngineKind::decode) {
+        facts.counted = e.baseline && single;
+        facts.started = count_admissions(e.last, facts.shape, skipped + 1.0);
+        if (facts.counted && e.last.batch > 0.0 && growth != 0.0) {  // unchanged KV tokens show no balance
+            const bool balanced =
+                growth && (tokens_per_pass_ > speculating ? facts.started <= 0.0 : growth == 1.0);
+            facts.started +=
+                hidden_.take({facts.shape.batch, facts.shape.batch - e.last.batch, facts.started, balanced},
+                             static_cast<double>(engines_.size()));
+        }
+    } else if (facts.shape.has_prefill()) {
+        count_prompts(e, scheduled, consecutive, facts);
+        // The first chunk of its prompt was in the gap.
+        if (after_gap && facts.continued && !is_full(e.last) && context != e.last_context)
+            facts.started += 1.0;
+        if (kind_ == EngineKind::aggregated)
+            facts.weight *= e.gaps.prompt_weight(facts.seconds, e.steady.seconds);
+    }
+    const bool speculated = growth >= 1.0 && growth <= most_tokens_per_pass && accept_length() && single;
+    const bool timed =
+        facts.seconds > 0.0 && (consecutive || (e.newest.seconds > 0.0 && !e.last.has_prefill()));
+    if (timed && (growth == 1.0 || next_chunk || speculated)) {
+        const double kept = std::max(0.0, 1.0 - seconds / overhead_window_s);
+        spacing_s_ = kept * spacing_s_ + std::min((now - e.passed_at).count(), stall_factor * seconds);
+        reported_s_ = kept * reported_s_ + seconds;
+    }
+    e.last = facts.shape;
+    e.last_context = facts.shape.tokens + context;
+    e.passed_at = now;
 }
 
 PassFacts Dialect::read(const EngineObservation& report, const PassTotals& totals, double pass_tokens,
@@ -314,9 +384,10 @@ void Dialect::count_prompts(const Engine& e, const ScheduledRequests& s, bool co
 
 // Without admissions or completions, KV tokens grow by exactly the tokens generated. An admission that is
 // hidden by a completion in the same pass breaks that balance.
-double Dialect::count_admissions(const model::PassShape& before, const model::PassShape& after) const {
+double Dialect::count_admissions(const model::PassShape& before, const model::PassShape& after,
+                                 double passes) const {
     if (after.batch != before.batch) return std::max(0.0, after.batch - before.batch);
-    const double growth = (after.kv - before.kv) / std::max(1.0, before.batch);
+    const double growth = (after.kv - before.kv) / (passes * std::max(1.0, before.batch));
     return growth < 0.0 || growth > (tokens_per_pass_ > speculating ? most_tokens_per_pass : 1.0) ? 1.0 : 0.0;
 }
 
@@ -334,6 +405,10 @@ void Dialect::count_accepted(double growth, double passes, double batch) {
 std::optional<double> Dialect::accept_length() const {
     if (accept_passes_ < accept_evidence || tokens_per_pass_ < speculating) return std::nullopt;
     return tokens_per_pass_;
+}
+
+bool Dialect::misses_admissions() const {
+    return kind_ == EngineKind::decode && replaced_in_gaps_ > often_replaced;
 }
 
 // Passes that took all the work there was say nothing about the limit.

@@ -9,7 +9,7 @@
 // - The ranks of a worker serve one queue, whichever rank reports it.
 // - wall_time may be GPU time only. The spacing of back-to-back passes shows the rest.
 // - With speculative decoding, the KV tokens of a request grow by its accept length in each pass.
-// - A gap in the counter means lost or sampled reports. The next report stands for the missing ones.
+// - A gap in the counter means lost or sampled reports. `ReportGaps` tells what their passes were like.
 // - A pause without such a gap means late reports if they then catch up, and otherwise renumbered ones.
 // - A scraped engine reports totals, which stand for that many passes of the mean shape.
 #pragma once
@@ -18,9 +18,11 @@
 #include <optional>
 #include <vector>
 
+#include "core/archive.hpp"
 #include "core/pass_totals.hpp"
 #include "core/tick.hpp"
 #include "model/pass_fit.hpp"
+#include "plan/fleet/gaps.hpp"
 #include "plan/fleet/hidden_admissions.hpp"
 
 namespace dynaplan::plan {
@@ -69,32 +71,54 @@ struct PassFacts {
     double longest_s = 0.0;  // the time of a pass, if the engine did nothing else since its last report
     Backlog queue_growth;
     double batch_growth = 0.0;
-    double late_s = 0.0;  // the silence before a late report, which stands for a mean second of it
+    double late_s = 0.0;   // the silence before a late report, which stands for a mean second of it
+    bool assumed = false;  // no report shows these passes
+};
+
+// What a report says about its own pass, and about the passes before it whose reports are missing.
+struct ReportFacts : PassFacts {
+    std::optional<PassFacts> missing_steady;  // without prompts, after one that had some
+    std::optional<PassFacts> missing_like_last;
 };
 
 // Reads the reports of one role.
 class Dialect {
 public:
+    // What the passes of a gap need of a reported one.
+    struct Sample {
+        model::PassShape shape;
+        double seconds = 0.0;
+        double prompts = 0.0;
+        double started = 0.0;
+        double context = 0.0;  // that its prompts read
+        template <class Archive>
+        void archive(Archive& a) {
+            a(shape, seconds, prompts, started, context);
+        }
+    };
     struct Engine {
         bool known = false;
         bool baseline = false;  // the next report can be compared with the last
         WorkerIndex worker{};
         std::int64_t counter = 0;
+        std::int64_t highest_counter = 0;  // above `counter` after a late report, or a restart
         TimePoint heard_at{};
         TimePoint passed_at{};
         double unexplained =
             0.0;                // elapsed seconds that no report accounts for; negative if reports run ahead
-        double missed = 0.0;    // reports lost since the last pass
         model::PassShape last;  // the last pass; empty once the engine is idle
         double last_context = 0.0;
         Backlog queue;
         double paused = 0.0;     // busy seconds whose reports may still come
         double dropped_s = 0.0;  // by how much the dropped passes have lately exceeded the reported ones
+        Sample newest;           // empty if the last report had no pass
+        Sample steady;           // the last pass without prompts
+        ReportGaps gaps;
         template <class Archive>
         void archive(Archive& a) {
-            a(known, baseline, worker, counter, heard_at, passed_at, unexplained, missed, last, last_context,
-              queue);
-            a.added(paused, dropped_s);
+            a(known, baseline, worker, counter, heard_at, passed_at, unexplained, Dropped<double>{}, last,
+              last_context, queue);
+            a.added(paused, dropped_s, newest, steady, gaps, highest_counter);
         }
     };
 
@@ -104,7 +128,7 @@ public:
     Dialect(EngineKind kind, Seconds silent_after) : kind_{kind}, silent_after_{silent_after} {}
 
     // O(1). Allocates only for a new engine.
-    [[nodiscard]] PassFacts read(const EngineObservation&, TimePoint now);
+    [[nodiscard]] ReportFacts read(const EngineObservation&, TimePoint now);
     // `pass_tokens` is the token limit of a pass, which means cannot show; 0 if unknown.
     [[nodiscard]] PassFacts read(const EngineObservation&, const PassTotals&, double pass_tokens,
                                  TimePoint now);
@@ -130,6 +154,8 @@ public:
     [[nodiscard]] double overhead() const;
     // The tokens that a request gains in a pass, if the engines decode speculatively.
     [[nodiscard]] std::optional<double> accept_length() const;
+    // Whether so many requests come and go between the reports of decode engines that they cannot be counted.
+    [[nodiscard]] bool misses_admissions() const;
     // Ends a period. If its passes often left prompts waiting, the largest of them replaces the largest pass.
     void expire();
     // The largest pass with prefill, in tokens. Model cards often overstate it.
@@ -139,7 +165,7 @@ public:
     void archive(Archive& a) {
         a(engines_, workers_, largest_pass_, chunks_left_, reports_context_, cache_hit_share_, spacing_s_,
           reported_s_, tokens_per_pass_);
-        a.added(accept_passes_, largest_recent_, limited_passes_, accept_batch_, hidden_);
+        a.added(accept_passes_, largest_recent_, limited_passes_, accept_batch_, hidden_, replaced_in_gaps_);
         if constexpr (Archive::reading) {
             for (const Engine& e : engines_) {
                 if (e.known && number_of(e.worker) >= workers_.size()) a.fail();
@@ -159,9 +185,11 @@ private:
     Engine& engine_of(const EngineObservation&, TimePoint now);
     void conclude(Engine&, const Backlog& queue, double batch_before, TimePoint now, PassFacts&);
     Backlog set_queue(Engine&, const Backlog&);
+    void fill_gap(Engine&, double skipped, double elapsed, double context, ReportFacts&);
+    void read_pass(Engine&, const ScheduledRequests&, double skipped, TimePoint now, ReportFacts&);
     void count_prompts(const Engine&, const ScheduledRequests&, bool consecutive, PassFacts&);
-    [[nodiscard]] double count_admissions(const model::PassShape& before,
-                                          const model::PassShape& after) const;
+    [[nodiscard]] double count_admissions(const model::PassShape& before, const model::PassShape& after,
+                                          double passes) const;
     void count_accepted(double growth, double passes, double batch);
     [[nodiscard]] bool is_full(const model::PassShape&) const;
 
@@ -181,6 +209,8 @@ private:
     double limited_passes_ = 0.0;  // of this period: they could not take all prompt tokens that waited
     double accept_batch_ = 0.0;    // mean batch of the passes behind tokens_per_pass_
     HiddenAdmissions hidden_;
+    // Of the reports with an unchanged batch size, the share that follows a gap in which requests changed.
+    double replaced_in_gaps_ = 0.0;
 };
 
 }  // namespace dynaplan::plan

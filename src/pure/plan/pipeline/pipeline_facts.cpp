@@ -95,7 +95,9 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Repo
     if (closes) {
         for (const Role role : roles_) {
             RoleState& s = state(role);
-            work[role] = s.meter.close(elapsed);
+            const bool follows_prefill = role == Role::decode && config_.mode == Mode::disagg;
+            work[role] =
+                s.meter.close(elapsed, follows_prefill ? std::optional{work.prefill.requests} : std::nullopt);
             if (growth_.present(Symptom::queue)) s.meter.forget_clients();
             // A higher price is not a trend.
             scale_load(role, s.meter.repriced().factor, s.meter.repriced().by_batch_limit);
@@ -184,6 +186,8 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     const double recent_load = s.meter.cost().known ? s.meter.cost().per_request : 0.0;
     tick.request_load =
         (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) / advice(role).request_scale;
+    if (!s.meter.counts_requests() || (tick.fleet.sparse > 0 && tick.fleet.engines == 0))
+        tick.request_load = 0.0;
     tick.fleet.held_back = growth_.present(Symptom::queue) && evidence_.waiting(role) > 0.0;
     tick.unserved = growth_.present(Symptom::queue) || growth_.present(Symptom::rejections);
     tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);

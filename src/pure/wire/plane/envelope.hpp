@@ -18,7 +18,7 @@ inline constexpr std::string_view fpm_topic = "forward-pass-metrics";
 
 struct Envelope {
     std::uint64_t publisher_id = 0;  // never join on it: see the specification, 3 and 7.4
-    std::uint64_t sequence = 0;      // per publisher object, from 0; no measure of loss, use counter_id
+    std::uint64_t sequence = 0;      // per publisher object, from 0; a skipped value is a lost message
     std::uint64_t published_at = 0;  // milliseconds since the Unix epoch, by the publisher's clock
     std::string_view topic;
     std::string_view payload;

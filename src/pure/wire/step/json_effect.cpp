@@ -86,6 +86,8 @@ void json_fields(FieldWriter& field, const DemandResult& d) {
     field("burst_floor", d.burst_floor, FieldRule::if_set);
     field("long_prompt_share", d.long_prompt_share, FieldRule::if_set);
     field("long_prompt_tokens", d.long_prompt_tokens, FieldRule::if_set);
+    if (d.sparse_engines > 0) field("sparse_engines", d.sparse_engines);
+    field("requests_uncounted", d.requests_uncounted, FieldRule::if_set);
     field("horizon_s", d.horizon);
     field("traffic_disagrees", d.traffic_disagrees);
     field("waiting", d.waiting, FieldRule::if_set);

@@ -90,7 +90,7 @@ TEST_SUITE("unit") {
         }
         REQUIRE(engine->flush().has_value());
         rig.until([&] { return rig.seen.reports.size() == n; });
-        CHECK(rig.counts.gaps == 3);
+        CHECK(rig.counts.gaps == 0);  // the publisher has never sent the three that its counter skips
         CHECK(rig.refused() == 0);
     }
 

@@ -66,7 +66,7 @@ TEST_SUITE("unit") {
         }
         CHECK(rig.counts.received == n + 1);
         CHECK(rig.counts.decoded == n + 1);
-        CHECK(rig.counts.gaps == 5);
+        CHECK(rig.counts.gaps == 0);  // the publisher has never sent the five that its counter skips
         CHECK(rig.refused() == 0);
         CHECK(rig.counts.identity_mismatch == 0);
         rig.until([&] { return rig.counts.links_up == 2; });
@@ -162,14 +162,13 @@ TEST_SUITE("unit") {
         CHECK(rig.refused() == 0);
     }
 
-    TEST_CASE("event plane: what was sent before the subscription is a gap like any other") {
+    TEST_CASE("event plane: a message is lost if it was sent after the first that arrived") {
         Rig rig;
-        const auto engine = rig.publisher();
-        for (int i = 0; i < 10; ++i) REQUIRE(engine->send(payload("7", i), 1));
-        rig.open({{engine->endpoint(), Role::decode}});
-        rig.until([&] { return engine->subscribers() == 1; });
-        REQUIRE(engine->send(payload("7", 10), 1));
-        REQUIRE(engine->send(payload("7", 12), 1));
+        testing::RawPublisher raw{rig.context};
+        rig.open({{raw.endpoint(), Role::decode}});
+        rig.until([&] { return raw.subscriptions() == 1; });
+        raw.send(event(payload("7", 10), wire::fpm_topic, 10));
+        raw.send(event(payload("7", 20), wire::fpm_topic, 12));
         rig.until([&] { return rig.seen.reports.size() == 2; });
         CHECK(rig.seen.reports[0].fpm.pass.counter_id == 10);
         CHECK(rig.counts.gaps == 1);

@@ -17,8 +17,8 @@ namespace {
 // The ranks of one worker.
 struct Worker {
     explicit Worker(EngineKind kind) : dialect{kind, Seconds{10.0}} {}
-    PassFacts report(double seconds, const ScheduledRequests& scheduled, const QueuedRequests& queued = {},
-                     std::uint32_t rank = 0) {
+    ReportFacts report(double seconds, const ScheduledRequests& scheduled, const QueuedRequests& queued = {},
+                       std::uint32_t rank = 0) {
         now += seconds > 0.0 ? seconds : 1.0;
         EngineObservation e;
         e.engine = EngineIndex{rank};
@@ -97,15 +97,52 @@ TEST_CASE("dialect: what a decode worker queues as prefill waits for a decode sl
     CHECK(w.queue().tokens == 0);
 }
 
-TEST_CASE("dialect: a report stands for lost ones, as far as they fit into the elapsed time") {
+TEST_CASE("dialect: missing passes are like the last one, as far as they fit into the elapsed time") {
     Worker w{EngineKind::prefill};
     w.report(0.1, {1, 1000});
     w.counters[0] += 1'000'000;
     w.now += 0.9;
-    CHECK(w.report(0.1, {1, 1000}).weight == doctest::Approx(10.0));
+    const ReportFacts facts = w.report(0.1, {1, 1200});
+    const PassFacts missing = facts.missing_like_last.value_or(PassFacts{});
+    CHECK(facts.weight == 1.0);
+    CHECK(missing.weight == doctest::Approx(9.0));
+    CHECK(missing.shape.tokens == 1000.0);
     w.counters[0] += 2;
     w.now += 0.9;
-    CHECK(w.report(0.1, {1, 1000}).weight == doctest::Approx(3.0));
+    CHECK(w.report(0.1, {1, 1000}).missing_like_last.value_or(PassFacts{}).weight == doctest::Approx(2.0));
+}
+
+TEST_CASE("dialect: a report that comes late leaves no gap behind it") {
+    Worker w{EngineKind::prefill};
+    for (int i = 0; i < 20; ++i) w.report(0.1, {1, 1000});
+    w.counters[0] -= 15;
+    w.now += 2.0;
+    w.report(0.1, {1, 1000});
+    w.counters[0] += 14;
+    CHECK(!w.report(0.1, {1, 1000}).missing_like_last);
+}
+
+TEST_CASE("dialect: a prompt after a gap is one request, and the passes before a heartbeat count") {
+    Worker w{EngineKind::aggregated};
+    w.report(0.02, {0, 0, 0.0, 0, 3, 3000});
+    w.counters[0] += 20;
+    w.now += 0.4;
+    const ReportFacts prompt = w.report(0.1, {1, 1000, 0.0, 0, 3, 3063});
+    CHECK(prompt.weight * prompt.started == 1.0);
+    CHECK(prompt.missing_like_last.value_or(PassFacts{}).weight == 20.0);
+    w.report(0.02, {0, 0, 0.0, 0, 4, 4067});
+    w.counters[0] += 10;
+    CHECK(w.report(0.0, {}).missing_like_last.value_or(PassFacts{}).weight == 10.0);
+}
+
+TEST_CASE("dialect: the accept length shows across gaps") {
+    Worker w{EngineKind::decode};
+    for (std::int64_t i = 0; i < 300; ++i) {
+        w.counters[0] += 24;
+        w.now += 0.48;
+        w.report(0.02, {0, 0, 0.0, 0, 10, 10 * (100 + 3 * 25 * i)});
+    }
+    CHECK(w.dialect.accept_length().value_or(0.0) == doctest::Approx(3.0));
 }
 
 TEST_CASE("dialect: an admission is counted when a completion hides it") {

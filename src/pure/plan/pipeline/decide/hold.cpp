@@ -9,6 +9,10 @@ std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, con
     if (const auto& since = tick.fleet.stalled_since)
         return Hold{tick.role, Reason::engines_stuck, *since,
                     *since + config.policy.engine_stuck + Seconds{Meter::stuck_queue_s}};
+    // Only a traffic source can tell that such engines are idle.
+    if (tick.fleet.sparse > 0 && (demand.measured || !demand.traffic.idle))
+        return Hold{tick.role, Reason::engines_missing, demand.unheard_since.value_or(tick.now),
+                    std::nullopt};
     if (demand.unheard_since && !demand.traffic.idle && !tick.restraint.shrink_blocked)
         return Hold{tick.role, Reason::engines_missing, *demand.unheard_since, std::nullopt};
     if (const auto& since = demand.traffic.unreadable_since) {

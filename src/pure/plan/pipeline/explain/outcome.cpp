@@ -180,6 +180,20 @@ void write_estimates(const RoleStages& c, const Cost& cost, double tokens_per_pa
     why.threshold = *why.target * static_cast<double>(config.load_scaling_down_sensitivity) / 100.0;
 }
 
+// A figure that the reports do not support is left out.
+void withhold_unmeasured(const RoleStages& c, const Meter& meter, RoleWhy& why, Stages& s) {
+    s.demand.sparse_engines = c.facts.tick.fleet.sparse;
+    s.demand.requests_uncounted = !meter.counts_requests();
+    if (s.demand.sparse_engines == 0 && !s.demand.requests_uncounted) return;
+    why.demand_rps = why.engine_rps = s.demand.osl = std::nullopt;
+    s.capacity.extrapolated_from = s.capacity.rps_min = s.capacity.rps_max = std::nullopt;
+    if (s.demand.sparse_engines == 0) return;
+    s.demand.load = s.demand.most_load = s.demand.forecast = s.demand.margin = s.demand.isl = std::nullopt;
+    s.demand.margin_parts.reset();
+    s.capacity.utilization = s.capacity.estimated_attainment = std::nullopt;
+    if (s.capacity.attainment_source == AttainmentSource::estimated) s.capacity.attainment.reset();
+}
+
 }  // namespace
 
 void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidence, double tokens_per_pass,
@@ -209,6 +223,7 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
         capacity.rps_min = *why.engine_rps * c.facts.capacity.carried;
         capacity.rps_max = *why.engine_rps * meter.cost().doubt;
     }
+    withhold_unmeasured(c, meter, why, *why.stages);
     if (traffic.floor && (c.recommended.from_traffic || !c.facts.demand.measured)) {
         why.demand_rps = traffic.rps;
         why.engine_rps = traffic.replica_rps;

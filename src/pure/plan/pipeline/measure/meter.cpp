@@ -25,6 +25,8 @@ constexpr double least_mixed_requests = 40.0;  // a mean of fewer is mostly chan
 constexpr double wrong_limit_factor = 1.1;     // a smaller difference may be an error of the measurement
 constexpr double unused_limit_factor = 1.5;    // a limit this far above its highest use holds nothing back
 constexpr double lasting_queue_s = 30.0;       // gives several measurements of the largest pass
+constexpr double sampled_share = 0.1;          // of the passes; with fewer missing, the admissions show
+constexpr double least_handover_share = 0.7;   // of the admissions, whose estimate is rarely too high
 
 EngineLimits limits_of(const Capabilities& card, const EngineLimits& otherwise) {
     const auto number = [](const std::optional<std::int64_t>& n, double fallback) {
@@ -61,16 +63,18 @@ Meter::Meter(const PlannerConfig& c, Role role)
 }
 
 bool Meter::take(const EngineObservation& report, TimePoint now, const PassTotals* totals) {
+    if (totals == nullptr) {
+        const ReportFacts facts = dialect_.read(report, now);
+        if (facts.missing_steady) count(report, *facts.missing_steady, nullptr, now);
+        if (facts.missing_like_last) count(report, *facts.missing_like_last, nullptr, now);
+        return count(report, facts, nullptr, now);
+    }
     const double pass_tokens =
         std::max(card_.pass_tokens > 0.0 ? card_.pass_tokens : Dialect::assumed_pass_tokens, pass_tokens_);
-    const PassFacts facts =
-        totals == nullptr
-            ? dialect_.read(report, now)
-            : dialect_.read(report,
-                            with_all_chunks(*totals, card_.pass_tokens > 0.0 ? pass_tokens : HUGE_VAL),
-                            pass_tokens, now);
+    const PassFacts facts = dialect_.read(
+        report, with_all_chunks(*totals, card_.pass_tokens > 0.0 ? pass_tokens : HUGE_VAL), pass_tokens, now);
     if (facts.late_s <= 0.0) {
-        if (totals != nullptr) late_.remove(report.engine);
+        late_.remove(report.engine);
         return count(report, facts, totals, now);
     }
     const Work others = std::exchange(open_, {});
@@ -84,21 +88,26 @@ bool Meter::count(const EngineObservation& report, const PassFacts& facts, const
     const std::size_t index = number_of(report.engine);
     if (index >= engines_.size()) engines_.resize(index + 1);
     const double seen_passes = facts.averaged ? std::max(1.0, facts.weight) : 1.0;
-    open_.reports += seen_passes;
+    if (dialect_.find(report.engine)->gaps.too_sparse()) return true;
+    if (!facts.assumed) open_.reports += seen_passes;
     Engine& e = engines_[index];
     const auto confirm = [&facts](Confirmed& count, double growth) {
         return facts.late_s > 0.0 ? growth : count.add(growth);
     };
-    open_.queued_tokens += confirm(e.tokens, facts.queue_growth.tokens);
-    open_.queued_requests += confirm(e.requests, facts.queue_growth.requests);
-    e.arrivals += facts.queue_growth.prompts + facts.queue_growth.requests;
-    if (cost_.kind != EngineKind::prefill) open_.running += confirm(e.running, facts.batch_growth);
+    if (!facts.assumed) {
+        open_.queued_tokens += confirm(e.tokens, facts.queue_growth.tokens);
+        open_.queued_requests += confirm(e.requests, facts.queue_growth.requests);
+        e.arrivals += facts.queue_growth.prompts + facts.queue_growth.requests;
+        if (cost_.kind != EngineKind::prefill) open_.running += confirm(e.running, facts.batch_growth);
+    }
     if (facts.shape.empty()) return true;
 
     model::FleetPassModel::Observed seen;
     const double slower = pools_.slowdown(e.pool);
-    if (!pools_.teaches(e.pool)) seen.typical = model_.predict(std::nullopt, facts.shape);
-    if (facts.seconds > 0.0 && seen.typical <= 0.0)
+    if (facts.assumed || !pools_.teaches(e.pool)) seen.typical = model_.predict(std::nullopt, facts.shape);
+    if (facts.assumed)
+        seen.own = model_.predict(report.engine, facts.shape);
+    else if (facts.seconds > 0.0 && seen.typical <= 0.0)
         seen = model_.observe(report.engine, {facts.shape, facts.seconds / slower}, e.slowdown);
     copy_slowdown(report.engine);
     seen.own *= slower;
@@ -112,9 +121,9 @@ bool Meter::count(const EngineObservation& report, const PassFacts& facts, const
     }
     // Three consecutive slow passes are not treated as stalls.
     const double lasting = std::min({facts.seconds, e.before[0], e.before[1]});
-    e.before = {facts.seconds, e.before[0]};
+    if (!facts.assumed) e.before = {facts.seconds, e.before[0]};
     if (seen.own > 0.0 && seconds > stall_factor * std::max(seen.own, lasting) + stall_least_s) {
-        stalled_ += seen_passes * (seconds - seen.own);
+        if (!facts.assumed) stalled_ += seen_passes * (seconds - seen.own);
         seconds = seen.own;
     }
     const Backlog queue = dialect_.queue_of(*dialect_.find(report.engine));
@@ -127,6 +136,7 @@ bool Meter::count(const EngineObservation& report, const PassFacts& facts, const
     e.working = true;
     add_work(e, facts, seconds, seen.typical);
     prompts_.observe(facts, e.prompts);
+    if (facts.assumed) assumed_passes_ += facts.weight;
     if (e.pool && seen.typical > 0.0 && facts.seconds > 0.0 && !seen.outlier) {
         pools_.all()[*e.pool].seconds += facts.weight * seconds;
         pools_.all()[*e.pool].predicted += facts.weight * seen.typical;
@@ -146,7 +156,9 @@ bool Meter::count(const EngineObservation& report, const PassFacts& facts, const
     if (facts.shape.batch > 0.0) in_flight_.observe(facts, held);
     if (seen.refitted && mix_.passes <= 0.0) update_cost();  // a breach can come before the first tick
     track_latency(report.engine, facts, seconds, std::min(seconds, lasting));
-    track_first_tokens(e, facts, seconds, queue, now);
+    // Assumed passes follow the last reported one without a pause.
+    const TimePoint end = facts.assumed ? std::min(now, e.last_at + Seconds{facts.weight * seconds}) : now;
+    track_first_tokens(e, facts, seconds, queue, end);
     return !seen.outlier;
 }
 
@@ -184,20 +196,34 @@ void Meter::add_work(Engine& e, const PassFacts& facts, double seconds, double p
     open_.requests += n * started;
     open_.siblings += n * started * (1.0 - 1.0 / facts.sequences);
     e.arrivals += n * started;
-    open_.seen_starts += facts.started;
+    if (!facts.assumed) open_.seen_starts += facts.started;
     if (!facts.continued) {
         open_.cached += n * facts.cached;
         open_.cached_among += n * facts.started;
     }
 }
 
-Work Meter::close(Seconds elapsed) {
+// Between sampled reports, requests replace each other unseen. The prefill role has counted them all.
+void Meter::count_handovers(double requests, double kept) {
+    const bool sampled = assumed_passes_ > sampled_share * open_.passes || dialect_.misses_admissions();
+    if (open_.passes <= 0.0) return;
+    admitted_ = sampled ? kept * admitted_ + open_.requests : 0.0;
+    handed_over_ = sampled ? kept * handed_over_.value_or(0.0) + requests : 0.0;
+    if (sampled && trusts_handovers()) open_.requests = requests;
+}
+
+// Prefill engines that are not heard count too few.
+bool Meter::trusts_handovers() const { return handed_over_ >= least_handover_share * admitted_; }
+
+Work Meter::close(Seconds elapsed, std::optional<double> handed_over) {
     model_.elapse(elapsed.count());
     late_.close(elapsed.count(), open_);
     drop_samples_of_other_speed();
     teacher_.watched_s -= elapsed.count();
     if (teacher_.watched_s <= 0.0) teacher_ = {};
     const double kept = std::exp(-elapsed / policy_.averages_window);
+    if (handed_over) count_handovers(*handed_over, kept);
+    assumed_passes_ = 0.0;
     // Stalls count as work, but spread out so that one of them does not look like a burst.
     const double stalls = open_.passes > 0.0 ? stalled_ * (1.0 - kept) : 0.0;
     stalled_ *= kept;

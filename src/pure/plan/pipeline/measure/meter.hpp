@@ -36,6 +36,7 @@ struct Spread {
 struct FleetSummary {
     std::int64_t engines = 0;  // reporting and not stuck
     std::int64_t silent = 0;
+    std::int64_t sparse = 0;  // of the silent ones: they report, but too few of their passes
     std::int64_t stuck = 0;
     std::int64_t backlogged = 0;             // far behind
     std::optional<TimePoint> stalled_since;  // the last pass of an engine that sits on queued work
@@ -80,8 +81,10 @@ public:
     // Sets the part of the TTFT that passes outside these engines. It takes effect with the next interval.
     void set_elsewhere(double seconds) { cost_.elsewhere = seconds / cost_.overhead; }
 
-    // Ends a measuring interval and returns its work.
-    Work close(Seconds elapsed);
+    // Ends a measuring interval and returns its work. `handed_over` requests have come from a prefill role.
+    Work close(Seconds elapsed, std::optional<double> handed_over = {});
+    // False if the work is known, but not how many requests have caused it.
+    [[nodiscard]] bool counts_requests() const { return !dialect_.misses_admissions() || trusts_handovers(); }
     // How that changed the load of the same work.
     [[nodiscard]] Repricing repriced() const { return repriced_; }
     // `waiting` requests queue in front of the engines, which adds only to the estimated TTFT.
@@ -122,7 +125,7 @@ public:
         Dropped<double> gone;
         a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
                 largest_batch_.size, pools_, largest_batch_.in_period, largest_batch_.period_age_s, prompts_,
-                late_, teacher_.slowdown, teacher_.watched_s);
+                late_, teacher_.slowdown, teacher_.watched_s, admitted_, handed_over_, assumed_passes_);
         if constexpr (Archive::reading) {
             for (std::uint32_t i = 0; i < engines_.size(); ++i) copy_slowdown(EngineIndex{i});
         }
@@ -192,6 +195,8 @@ private:
     [[nodiscard]] EngineBreach cause_of(const Latency&) const;
     [[nodiscard]] double wait(const Backlog&, const Engine&) const;
     bool count(const EngineObservation&, const PassFacts&, const PassTotals*, TimePoint now);
+    void count_handovers(double requests, double kept);
+    [[nodiscard]] bool trusts_handovers() const;
     void add_work(Engine&, const PassFacts&, double seconds, double predicted);
     void close_engines(const Work&);
     void track_latency(EngineIndex, const PassFacts&, double seconds, double lasting);
@@ -239,6 +244,10 @@ private:
     Repricing repriced_;
     PromptLengths prompts_;
     LateReports late_;
+    double assumed_passes_ = 0.0;  // of the current interval
+    // Decayed sums of requests, while most passes are assumed: by these engines, and by the prefill role.
+    double admitted_ = 0.0;
+    std::optional<double> handed_over_;
     struct {
         double slowdown = 1.0;
         double watched_s = 0.0;

@@ -20,6 +20,7 @@ constexpr double severe_wait_s = 3.0;        // a queue this long is no chance c
 constexpr double least_overflow = 20.0;      // waiting requests; a shorter queue may exceed a small batch
 constexpr double slow_engine_factor = 1.5;   // worth naming in the explanation
 constexpr double min_hot_s = 20.0;           // a router corrects a shorter imbalance by itself
+constexpr Seconds longest_sampling{120.0};   // an engine that is silent for longer has left
 
 }  // namespace
 
@@ -165,6 +166,12 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
         e.breach = false;
         PoolSpeed* pool = e.pool ? &pools_.all()[*e.pool] : nullptr;
         if (pool != nullptr) ++pool->reporting;
+        if (facts->gaps.too_sparse() && now - report.heard_at < longest_sampling) {
+            e.working = false;
+            ++s.silent;
+            ++s.sparse;
+            continue;
+        }
         const bool late = late_.has(report.engine);
         if (!late && now - report.heard_at >= policy_.engine_silent) {
             if (!facts->queue.empty() && now - report.heard_at >= policy_.engine_stuck)

@@ -48,7 +48,7 @@ void Meter::survey(EngineIndex index, EngineSurvey& out) const {
 std::optional<EngineCapacity> Meter::capacity_of(const Engine& e, const model::PassModel& own,
                                                  double factor) const {
     const bool lacks_prompts = cost_.kind != EngineKind::decode && !own.with_prefill().ready();
-    if (!cost_.known || lacks_prompts) return std::nullopt;
+    if (!cost_.known || lacks_prompts || !counts_requests()) return std::nullopt;
     Cost cost = cost_;
     const EngineLimits limits = e.batch.limits(known_limits(e));
     cost.limits.sequences = limits.sequences;
