@@ -386,6 +386,8 @@ other{quantile="0.5"} NaN
     put("async_page", "cut", b'llm_d_async_async_inflight_requests{pool_name="ch')
     put("scheduler_input", "failure", rb'{"reason":"the quota\nallows 2","decode":2,"prefill":null}')
     put("scheduler_input", "inventory", b'{"decode":{"ready":3,"expected":4,"rolling":true,"gpus_per_replica":2}}')
+    put("scheduler_input", "empty", b"{}")
+    put("scheduler_input", "two_roles", b'{"prefill":{"ready":0,"expected":null},"decode":{"expected":1000000}}')
     put("scheduler_input", "wrong", b'{"reason":1,"decode":-1,"encode":{"ready":1e99}}')
     put("batch_report", "prepaid", b'{"dispatcher":"a","in_flight":1,"prepaid":true}')
     put("batch_report", "huge", b'{"dispatcher":"a","in_flight":9007199254740992,"isl":1e308,"osl":0}')
