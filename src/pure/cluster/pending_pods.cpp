@@ -61,6 +61,9 @@ void PendingPods::update(std::span<const wire::Pod> pods, TimePoint now, Seconds
 }
 
 void PendingPods::update(const wire::GraphPool& pool, TimePoint now, Seconds grace) {
+    // A quota may be full while other pods terminate, but no new node makes room in it.
+    constexpr Seconds longest_refusal{20.0};
+    grace = std::min(grace, longest_refusal);
     uncreated_since_ = pool.creation_failure ? std::optional{uncreated_since_.value_or(now)} : std::nullopt;
     of_creation_.reset();
     if (uncreated_since_ && now - *uncreated_since_ >= wait_for("FailedCreate", grace))

@@ -115,7 +115,7 @@ TEST_CASE("pending pods: a group that lacks a worker has an obstacle, unless it 
     CHECK(!marked(1, true).empty());
 }
 
-TEST_CASE("pending pods: pods that are not created count after the grace time, until they are") {
+TEST_CASE("pending pods: pods that are not created count sooner than the grace time, until they are") {
     PendingRig rig;
     rig.pool.present = rig.pool.serving = 2;
     rig.pool.creation_failure = "exceeded quota";
@@ -124,7 +124,8 @@ TEST_CASE("pending pods: pods that are not created count after the grace time, u
         return rig.pods.unschedulable(rig.pool).count();
     };
     CHECK(at(0) == 0);
-    CHECK(at(60) == 3);
+    CHECK(at(19) == 0);
+    CHECK(at(20) == 3);
     rig.pool.creation_failure.reset();
     CHECK(at(61) == 0);
 }
