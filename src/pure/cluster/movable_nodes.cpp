@@ -15,13 +15,22 @@ struct NodeUse {
 
 std::vector<NodeUse> uses_of(const NodeFacts& facts, const NodePlan& plan) {
     std::vector<NodeUse> uses(facts.nodes.size());
+    // A workload that already lacks replicas cannot spare one for a move.
+    std::vector<bool> is_short;
+    for (const NodeWorkload& workload : facts.workloads)
+        is_short.push_back(workload.wanted > workload.desired);
+    for (std::size_t i = 0; i < facts.pods.size(); ++i) {
+        const GpuPod& pod = facts.pods[i];
+        if (pod.workload && plan.pods[i] == PodFate::stays && pod.turn < GpuPod::usual_turn)
+            is_short[*pod.workload] = true;
+    }
     for (std::size_t i = 0; i < facts.pods.size(); ++i) {
         const GpuPod& pod = facts.pods[i];
         if (!pod.node || (plan.pods[i] != PodFate::stays && !pod.is_stuck)) continue;
         NodeUse& use = uses[*pod.node];
         use.pods.push_back(&pod);
         use.needed = use.needed + pod.gpus;
-        use.must_stay = use.must_stay || !pod.workload || pod.is_stuck;
+        use.must_stay = use.must_stay || !pod.workload || pod.is_stuck || is_short[*pod.workload];
     }
     for (std::size_t i = 0; i < uses.size(); ++i) {
         NodeUse& use = uses[i];

@@ -139,6 +139,12 @@ TEST_CASE("node survey: a pod without GPUs keeps its node, unless it comes with 
     }
 }
 
+TEST_CASE("node survey: no drain is advised for a model that lacks replicas") {
+    SurveyRig rig;
+    rig.workloads.front().ask = NodeAsk{Replicas{8}, Replicas{8}};
+    CHECK(rig.notes().find("Drain") == std::string::npos);
+}
+
 TEST_CASE("node survey: a node whose few replicas would fit elsewhere is named with its cost") {
     SurveyRig rig;
     rig.workloads.front().ask = NodeAsk{Replicas{7}, Replicas{7}};
