@@ -78,7 +78,7 @@ foreach name : ['pool_decisions_test', 'review_program_test',
 endforeach
 # The life of a model, on a stand-in for a cluster. tools/configured_tests.py selects these by name for the sanitizers.
 models_env = get_option('b_sanitize') == 'none' ? {} : {'DYNAPLAN_CASES_AT_ONCE': '2', 'DYNAPLAN_TEST_WAIT_S': '300'}
-foreach name : ['models_failures_test', 'models_file_test', 'models_kinds_test', 'models_conditions_test',
+foreach name : ['budget_answers_test', 'models_failures_test', 'models_file_test', 'models_kinds_test', 'models_conditions_test',
     'models_costs_test', 'models_labels_test', 'models_limits_test', 'models_seeded_test',
     'models_facts_test', 'models_nodes_test', 'models_overload_test', 'models_retention_test', 'models_start_test', 'models_states_test']
   test(name, find_program('python3'), suite: 'program', timeout: 600, depends: dynaplan, env: models_env,
@@ -87,6 +87,7 @@ endforeach
 test('models_seeded_test, many seeds', find_program('python3'), suite: ['long', 'long-models'], timeout: 1800, depends: dynaplan, env: models_env,
   args: [files('program/models_seeded_test.py'), dynaplan, '--seeds', get_option('b_sanitize') == 'none' ? '3-66' : '3-10'])
 # Among these seeds: a typo beside a deleted model (2), a scale-down that stays open (27), a lost acknowledgement (39),
+# a lost pod below the minimum (53) and at the maximum (169),
 # a dead node's terminating pods (64), another team's pod that never ends (66), and a quota that spare replicas fill (100).
 # It runs alone: one process plays all engines, and never catches up once their scrapes time out.
 test('events_seeded_test', find_program('python3'), suite: 'program', timeout: 900, depends: dynaplan, env: models_env, is_parallel: false,

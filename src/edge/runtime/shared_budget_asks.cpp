@@ -18,6 +18,18 @@ bool is_unsure(const decision::DecisionRecord& d, std::int64_t wall_ms) {
     return age < 2.0 * d.timeout;
 }
 
+// The replicas that a decision removes have gone, and its answer is overdue. It may have been lost.
+bool is_carried_out(const decision::DecisionRecord& d, const budget::ScopeCounts& counts,
+                    const Service& service) {
+    constexpr Millis answer_time{20'000.0};
+    if (d.state == DecisionState::failed || !d.published_wall_ms) return false;
+    return Millis{static_cast<double>(service.wall_ms() - *d.published_wall_ms)} >= answer_time &&
+           std::ranges::all_of(counts.roles(), [&](Role role) {
+               const Replicas running = counts.running(role, service.now());
+               return counts.ordered(role, d).value_or(running) == running;
+           });
+}
+
 // A write is under way, or its answer was lost and the store has not been read since.
 bool in_doubt(const decision::Coordinator& coordinator) {
     return coordinator.busy() || coordinator.owes_the_store();
@@ -152,7 +164,8 @@ bool SharedBudget::update_wants(const Seat& seat, const Part& part, budget::Ask&
             own->present = std::max(now, std::min(own->running, std::ranges::max(part.recent_needs[role])));
         }
         own->forecast = needs.forecast ? std::max(needs.forecast, own->present) : std::nullopt;
-        if (ranks_last(seat)) {
+        // No GPUs are set aside for replicas that the scheduler refuses.
+        if (ranks_last(seat) || seat.member.service->failures.is_capped(seat.member.service->now())) {
             for (std::optional<Replicas>* tier : {&own->present, &own->forecast})
                 *tier = std::min(tier->value_or(own->wanted), own->target);
         }
@@ -294,14 +307,15 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat, Part& part) const {
     const Service& service = *seat.member.service;
     const plan::Planner& planner = service.planner();
     const decision::DecisionRecord* decided = service.coordinator().current();
-    const bool unsure = decided != nullptr && is_unsure(*decided, service.wall_ms());
+    const budget::ScopeCounts counts{planner, part.scope};
+    const bool unsure = decided != nullptr && is_unsure(*decided, service.wall_ms()) &&
+                        !is_carried_out(*decided, counts, service);
     if (!in_doubt(service.coordinator())) {
         part.proposed = {};
         if (!unsure || budget::any_workload_missing(planner)) part.replaced = {};
     }
     budget::Ask ask;
     if (planner.config().measure_only) return ask;
-    const budget::ScopeCounts counts{planner, part.scope};
     for (const Role role : counts.roles()) {
         budget::RoleAsk& r = ask.role[role].emplace();
         r.each = counts.unit(role);

@@ -163,18 +163,30 @@ void SharedBudget::add_shortages(std::size_t member, explain::Conditions& out) c
         budget::Ask unbounded = own;
         unbounded.most.reset();
         const Gpus wanted = budget::wanted_of(unbounded);
-        const bool is_needed = replaces || limit < budget::present_of(unbounded);
+        const bool is_capped = service != nullptr && service->failures.is_capped(service->now());
+        const bool is_needed = replaces || is_capped || limit < budget::present_of(unbounded);
         explain::Condition found{is_needed ? ConditionType::gpu_budget : ConditionType::gpu_reserve};
         found.subject = own.part;
         const std::string start = fmt::format("{}Limited to {} of the {} that it wants by ", who,
                                               limit.count(), pluralized(wanted.count(), "GPU"));
         if (grants[k].standing == budget::Standing::waiting) {
             std::set<std::string> givers;
-            for (const std::int64_t giver : grants[k].givers)
-                givers.insert(arbiter_.config().names.at(static_cast<std::size_t>(giver)));
+            std::set<std::string> failing;
+            for (const std::int64_t giver : grants[k].givers) {
+                const auto i = static_cast<std::size_t>(giver);
+                givers.insert(arbiter_.config().names.at(i));
+                if (const Service* other = seats_.at(i).member.service;
+                    other != nullptr && other->failures.until())
+                    failing.insert(arbiter_.config().names.at(i));
+            }
             found.type = ConditionType::awaiting_gpus;
             found.message = who + "Waiting for " + (givers.empty() ? "other pods" : names_text(givers)) +
                             " to give back GPUs of the budget.";
+            if (!failing.empty()) {
+                found.type = ConditionType::gpu_budget;
+                found.message += " The decisions of " + names_text(failing) + " fail.";
+                found.remedy = "Remove the cause, or raise the budget.";
+            }
         } else if (grants[k].standing != budget::Standing::outranked) {
             if (!own.most || wanted <= *own.most) continue;
             found.message = start + "its own max_gpu_budget.";

@@ -254,6 +254,7 @@ void Api::settle(const std::string& id, const std::optional<FailureReport>& repo
     // A late or repeated answer says nothing about the present.
     if (const auto* open = service.coordinator().open(); open != nullptr && open->decision_id == *number) {
         service.failures.failed(*number, report->reason, service.now());
+        if (!report->reached.empty()) service.failures.capped(service.now());
         for (const InventoryRead& read : report->reached) service.take(EventBody{read});
     }
     service.fail(*number, answer);
