@@ -120,6 +120,11 @@ class Sizing(Case):
 
 
 class Check(Case):
+    def test_a_setting_is_checked_against_the_budget_of_the_journal(self) -> None:
+        journal = self.journal_of(self.write("steps.jsonl", decode_steps()), "--set", "max_gpu_budget=20")
+        self.assertEqual(self.replay(journal, "--set", "min_endpoint=12")["decisions"][0]["decode"], 12)
+        self.assertIn("20", self.run_replay(journal, "--set", "min_endpoint=21", code=2).stderr)
+
     def test_the_limit_is_compared_with_the_recommended_peak(self) -> None:
         said = self.replay(SAMPLE, *TARGETS)
         peak = int(said["sizing"]["decode"]["replicas_recommended"]["peak"])
@@ -203,6 +208,16 @@ class NoAnswer(Case):
     def test_skipped_reports(self) -> None:
         other = gzip.decompress(SAMPLE.read_bytes()).replace(b'"backend"', b'"other"')
         self.assert_fails("incomplete", "lines were skipped", SAMPLE, self.write("other.jsonl", other), *TARGETS, code=1)
+
+    def test_a_journal_in_which_the_engines_fall_silent(self) -> None:
+        journal = self.journal_of(self.write("steps.jsonl", decode_steps() + '{"t": 200, "event": "tick"}\n'))
+        for words in ((), ("--itl", 200)):
+            with self.subTest(words=words):
+                self.assert_fails("incomplete", "engines are not heard", journal, *words, code=1)
+
+    def test_a_journal_in_which_some_engines_are_never_reached(self) -> None:
+        journal = self.journal_of(self.write("steps.jsonl", decode_steps({"t": 0, "event": "bus", "connected": False})))
+        self.assert_fails("incomplete", "engines are not heard", journal, "--itl", 200, code=1)
 
     def test_two_journals_are_not_sized_as_one(self) -> None:
         journal = self.journal_of(SAMPLE, *TARGETS)

@@ -45,6 +45,19 @@ void RunReport::take(TimePoint at, const ScaleTo& scale) {
 
 void RunReport::take(TimePoint at, const DiagnosticsReport& report, std::size_t decided_here) {
     ++ticks_;
+    constexpr Seconds first_reports{20.0};  // every planner begins with a wait for them
+    if (report.ran_load && at > first() + first_reports) {
+        const auto is_silent = [&report](Role role) {
+            const std::optional<RoleWhy>& why = report.why.role[role];
+            return why && why->stages && why->engines == 0 &&
+                   why->stages->demand.basis != DemandBasis::idle &&
+                   why->expected.value_or(why->ready) > Replicas{0};
+        };
+        ++settled_ticks_;
+        if (std::ranges::count(report.holds, Reason::engines_missing, &Hold::reason) > 0 ||
+            std::ranges::any_of(all_roles, is_silent))
+            ++unheard_ticks_;
+    }
     load_ticks_ += report.ran_load ? 1 : 0;
     throughput_ticks_ += report.ran_throughput ? 1 : 0;
     if (const auto until = explain_time(); until && at <= *until) explained_ = Explained{at, report};

@@ -68,6 +68,11 @@ public:
     [[nodiscard]] std::int64_t passes() const { return passes_; }
     [[nodiscard]] std::int64_t other_events() const { return other_events_; }
     [[nodiscard]] std::int64_t ticks() const { return ticks_; }
+    // Of the ticks after the start: those at which a role may have had a load that nothing reported.
+    [[nodiscard]] double unheard_share() const {
+        return settled_ticks_ > 0 ? static_cast<double>(unheard_ticks_) / static_cast<double>(settled_ticks_)
+                                  : 0.0;
+    }
     [[nodiscard]] std::int64_t load_ticks() const { return load_ticks_; }
     [[nodiscard]] std::int64_t throughput_ticks() const { return throughput_ticks_; }
     // How often a tick gave the reason, by Reason.
@@ -93,6 +98,8 @@ private:
     std::int64_t passes_ = 0;
     std::int64_t other_events_ = 0;
     std::int64_t ticks_ = 0;
+    std::int64_t settled_ticks_ = 0;
+    std::int64_t unheard_ticks_ = 0;
     std::int64_t load_ticks_ = 0;
     std::int64_t throughput_ticks_ = 0;
     Counts load_reasons_{};

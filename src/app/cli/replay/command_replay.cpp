@@ -268,6 +268,12 @@ ConfigRequest request_for(const ReplayJob& job, bool traffic_source) {
     return request;
 }
 
+ConfigRequest request_without_budget(const ReplayJob& job, bool traffic_source) {
+    ConfigRequest request = request_for(job, traffic_source);
+    if (!job.options.flags.has_config()) request.config = R"({"max_gpu_budget": -1})";
+    return request;
+}
+
 bool is_budget_journal(const ReplayJob& job) {
     return std::ranges::any_of(
         job.inputs, [](const InputFile& input) { return replay::is_budget_journal(input.head()); });
@@ -382,7 +388,7 @@ int run_replay(ReplayOptions options) {
     const std::vector<std::string> paths = replay_input_paths(job);
     if (const std::string wrong = check_outputs(options, paths); !wrong.empty()) return usage(wrong);
     // A wrong configuration is told before anything is read.
-    if (!job.accept(load_config(request_for(job, false)).problems)) return job.code();
+    if (!job.accept(load_config(request_without_budget(job, false)).problems)) return job.code();
     job.warnings = options.flags.warnings();
 
     for (const std::string& path : paths) {

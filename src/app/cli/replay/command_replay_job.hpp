@@ -94,6 +94,8 @@ struct ReplayJob {
 // Loads the configuration that the flags ask for; prints its problems and sets usage_error when it is wrong.
 std::optional<LoadedConfig> load_for(ReplayJob&, const ConfigRequest&);
 ConfigRequest request_for(const ReplayJob&, bool traffic_source);
+// For flags that must fit the budget of a journal, and not the default one.
+ConfigRequest request_without_budget(const ReplayJob&, bool traffic_source);
 // Whether the inputs are the journal of the arbiter that shares a budget.
 bool is_budget_journal(const ReplayJob&);
 // Applies the configured schedules, and the one-off events and clock offset of `first`.

@@ -165,8 +165,9 @@ public:
                 dropped_ += item->count;
             if (item->kind == wire::JournalItemKind::checkpoint && !session_) {
                 if (!begin(path, *item, reader->header().started_unix_ms)) return false;
-            } else if (item->kind == wire::JournalItemKind::event && session_ && !is_answer(event.body)) {
-                take(path, event);
+            } else if (item->kind == wire::JournalItemKind::event && session_) {
+                end_ = std::max(end_, event.at);
+                if (!is_answer(event.body)) take(path, event);
             }
         }
         return false;
@@ -175,6 +176,8 @@ public:
     const plan::Planner* finish() {
         note_dropped_events(job_, dropped_);
         if (!session_) return nullptr;
+        // The recording goes on after the last report.
+        if (session_->started() && end_ > session_->now()) (void)session_->run({end_, TickDue{}});
         count_engines(job_, session_->planner());
         return &session_->planner();
     }
@@ -194,8 +197,9 @@ private:
     // A recorded change of such a field must not undo what the command asks for.
     [[nodiscard]] bool is_given(const std::string& field) const {
         const auto origin = loaded_.origins.find(field);
-        return origin != loaded_.origins.end() &&
-               (origin->second.kind == Origin::Kind::flag || origin->second.kind == Origin::Kind::file);
+        if (origin == loaded_.origins.end()) return false;
+        return origin->second.kind == Origin::Kind::flag ||
+               (origin->second.kind == Origin::Kind::file && job_.options.flags.has_config());
     }
 
     bool begin(const std::string& path, const wire::JournalItem& checkpoint, std::int64_t unix_ms) {
@@ -231,6 +235,7 @@ private:
     JournalOut& journal_;
     LoadedConfig loaded_;
     std::unique_ptr<replay::Session> session_;
+    TimePoint end_{};
     std::uint64_t dropped_ = 0;
     bool replaces_schedules_ = false;  // the recorded ones, with those of the configuration
 };
@@ -246,7 +251,7 @@ void each_segment(std::vector<OpenSegment>& segments, Play play) {
 }
 
 void retry_journal(ReplayJob& job, JournalOut& journal, std::vector<OpenSegment>& segments) {
-    auto loaded = load_for(job, request_for(job, true));
+    auto loaded = load_for(job, request_without_budget(job, true));
     if (!loaded) return;
     Progress progress;
     Retry retry{job, journal, std::move(*loaded)};

@@ -62,6 +62,14 @@ void add_verdict(ReplayJob& job) {
     if (!job.differences.empty()) faults.emplace_back("the replay ended at the first difference");
     if (job.stopped) faults.emplace_back("the replay was interrupted");
     job.verdict = replay::judge(job.sizing.get(), faults, job.allowed);
+    // What engines served unheard can only add to the count.
+    constexpr double tolerated_share = 0.1;
+    if (!job.verdict->ok() || job.report.unheard_share() <= tolerated_share) return;
+    faults.push_back(
+        fmt::format("engines are not heard for {:.0f}% of it; check their addresses, and record again, or "
+                    "name only the files in which they report",
+                    100.0 * job.report.unheard_share()));
+    job.verdict = replay::judge(job.sizing.get(), faults, job.allowed);
 }
 
 void write_verdict(wire::JsonWriter& w, const ReplayJob& job) {
