@@ -141,6 +141,10 @@ class EndpointFiles(EngineCase):
         self.list_engines(*engines)
         self.assertEqual(planner.decision(0)["decode"], 1)
 
+    def test_a_fleet_that_starts_empty_is_told_how_to_get_its_first_replica(self) -> None:
+        self.write("[]")
+        self.serve().err.wait_for("start the first one, or send an inventory")
+
     def test_the_check_names_what_is_wrong(self) -> None:
         self.write("node-1\n")
         for more, code, message in (

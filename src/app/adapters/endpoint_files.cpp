@@ -136,6 +136,10 @@ void EndpointFiles::review() {
                        "unless the engine is starting, correct the endpoint file");
     add_address_remark(remarks, unlisted, "no endpoint file lists",
                        "an engine that still runs there counts until you stop it");
+    if (!partial && links_.is_unused())
+        remarks.emplace_back(
+            "no endpoint file lists an engine, so the count is unknown and no replica is ordered; start the "
+            "first one, or send an inventory");
     for (const std::string& remark : remarks) {
         if (std::ranges::count(remarks_, remark) == 0) spdlog::warn("bus: {}", remark);
     }

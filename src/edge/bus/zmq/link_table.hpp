@@ -32,6 +32,8 @@ public:
     void set(std::string_view key, bool up);
     void set_partial(bool partial);
 
+    // It has no link, and has never been connected.
+    [[nodiscard]] bool is_unused() const { return links_.empty() && !told_ever_; }
     [[nodiscard]] bool is_up(std::string_view key) const;
 
 private:
