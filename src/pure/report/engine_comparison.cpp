@@ -279,6 +279,11 @@ EngineComparison compare_engines(const RoleSurvey& survey, bool charts) {
             engines[i].times.push_back(times_of(on_scale.emplace_back(surveys[i], scale), scale, largest));
         }
     }
+    for (ComparedEngine& engine : engines) {
+        const auto is_measured = [](const std::optional<Figure>& time) { return time && time->measured; };
+        if (engine.capacity_rps && std::ranges::none_of(engine.times.front().seconds, is_measured))
+            engine.capacity_rps->measured = false;
+    }
     add_speeds(curves.front(), out.scales.front().usual_batch, engines);
     const std::vector<std::size_t> order = slowest_first(engines);
     for (const std::size_t i : charts ? charted_of(order, engines) : std::vector<std::size_t>{}) {
