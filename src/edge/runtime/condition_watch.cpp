@@ -56,6 +56,7 @@ std::optional<TimePoint> ConditionWatch::silent_since(Role role, const std::vect
                                 return hold.role == role && hold.reason == Reason::engines_missing;
                             }) ||
         std::ranges::count(service_.missing(), Missing::bus) > 0 ||
+        (hearing.has_heard && planner.ready_at(role, now) == Replicas{0}) ||
         (report && report->why.role[role] && report->why.role[role]->load_reason == Reason::no_fpm_data);
     return is_missed ? hearing.until : std::nullopt;
 }
