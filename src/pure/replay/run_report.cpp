@@ -5,6 +5,22 @@
 
 namespace dynaplan::replay {
 
+namespace {
+
+bool is_unheard(const DiagnosticsReport& report, Role role) {
+    const std::optional<RoleWhy>& why = report.why.role[role];
+    if (!why || !why->stages) return false;
+    const Replicas expected = why->expected.value_or(why->ready);
+    if (why->engines == 0 && expected > Replicas{0} && why->stages->demand.basis != DemandBasis::idle)
+        return true;
+    // The replicas that a replay orders never report.
+    return expected <= why->ready && std::ranges::any_of(report.holds, [role](const Hold& hold) {
+               return hold.role == role && hold.reason == Reason::engines_missing;
+           });
+}
+
+}  // namespace
+
 std::optional<TimePoint> RunReport::explain_time() const {
     if (!explain_at_) return std::nullopt;
     const bool live = seconds_of(first()) >= live_from_s;
@@ -15,6 +31,7 @@ std::optional<TimePoint> RunReport::explain_time() const {
 void RunReport::take(const Event& event, const Effects& effects) {
     began(event.at);
     last_ = std::max(last_, event.at);
+    if (const auto* bus = std::get_if<BusChanged>(&event.body)) bus_works_ = bus->connected;
     if (std::holds_alternative<FpmArrived>(event.body)) {
         ++passes_;
     } else {
@@ -47,16 +64,9 @@ void RunReport::take(TimePoint at, const DiagnosticsReport& report, std::size_t 
     ++ticks_;
     constexpr Seconds first_reports{20.0};  // every planner begins with a wait for them
     if (report.ran_load && at > first() + first_reports) {
-        const auto is_silent = [&report](Role role) {
-            const std::optional<RoleWhy>& why = report.why.role[role];
-            return why && why->stages && why->engines == 0 &&
-                   why->stages->demand.basis != DemandBasis::idle &&
-                   why->expected.value_or(why->ready) > Replicas{0};
-        };
         ++settled_ticks_;
-        if (std::ranges::count(report.holds, Reason::engines_missing, &Hold::reason) > 0 ||
-            std::ranges::any_of(all_roles, is_silent))
-            ++unheard_ticks_;
+        const auto unheard = [&report](Role role) { return is_unheard(report, role); };
+        if (!bus_works_ || std::ranges::any_of(all_roles, unheard)) ++unheard_ticks_;
     }
     load_ticks_ += report.ran_load ? 1 : 0;
     throughput_ticks_ += report.ran_throughput ? 1 : 0;

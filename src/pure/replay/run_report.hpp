@@ -98,6 +98,7 @@ private:
     std::int64_t passes_ = 0;
     std::int64_t other_events_ = 0;
     std::int64_t ticks_ = 0;
+    bool bus_works_ = true;
     std::int64_t settled_ticks_ = 0;
     std::int64_t unheard_ticks_ = 0;
     std::int64_t load_ticks_ = 0;
