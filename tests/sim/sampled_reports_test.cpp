@@ -58,8 +58,8 @@ Publisher on_change(Seconds shortest = Seconds{0.01}, Seconds longest = Seconds{
         };
 }
 
-Publisher lossy(double share, std::uint64_t seed, Publisher sender = full()) {
-    return [=, random = Random{seed}](const ForwardPass& pass, TimePoint now) mutable {
+Publisher lossy(double share, std::uint64_t seed, const Publisher& given = full()) {
+    return [share, sender = given, random = Random{seed}](const ForwardPass& pass, TimePoint now) mutable {
         return sender(pass, now) && !random.chance(share);
     };
 }

@@ -140,7 +140,7 @@ TEST_CASE("dialect: the accept length shows across gaps") {
     for (std::int64_t i = 0; i < 300; ++i) {
         w.counters[0] += 24;
         w.now += 0.48;
-        w.report(0.02, {0, 0, 0.0, 0, 10, 10 * (100 + 3 * 25 * i)});
+        w.report(0.02, {0, 0, 0.0, 0, 10, 10 * (100 + i * 3 * 25)});
     }
     CHECK(w.dialect.accept_length().value_or(0.0) == doctest::Approx(3.0));
 }
