@@ -27,7 +27,7 @@ class Model:
     cordoned: int = 0  # those of them that a drain is about to evict
     on_order: int = 0  # replicas that the planner has asked for, and that have yet to serve
     stopping: int = 0  # pods in their grace period
-    stuck: tuple[str, ...] = ()  # pods that are terminating beyond it
+    stuck: tuple[str, ...] = ()  # pods that are terminating beyond it, or on a dead node
     spare: int = 0  # as the planner says
     condition: dict = dataclasses.field(default_factory=dict)  # the planner's first
 

@@ -162,7 +162,8 @@ class ClusterStage(Stage):
         cordoned = {node["metadata"]["name"] for node in self.cluster.objects("Node") if node.get("spec", {}).get("unschedulable")}
         model.cordoned = sum(is_ready(pod) and node_of(pod) in cordoned for pod in living)
         model.on_order = max(0, model.count - model.serving - sum(node_of(pod) in dead_nodes for pod in living))
-        model.stuck = tuple(pod["metadata"]["name"] for pod in pods if is_overdue(pod))
+        model.stuck = tuple(pod["metadata"]["name"] for pod in pods
+                            if is_overdue(pod) or (is_terminating(pod) and node_of(pod) in dead_nodes))
         model.stopping = len(pods) - len(living) - len(model.stuck)
 
     def fits_without_spare(self, pod: dict) -> bool:

@@ -87,7 +87,9 @@ void PodTable::join_replicas(const wire::GraphPool& pool, bool fixed_size) {
             replica.ready && pod.serves.value_or(pod.ready) && (!pod.terminating || has_indexed_pods(pool));
         replica.terminating = replica.terminating || pod.terminating;
         if (pod.node.empty()) continue;
-        replica.gone_by = std::max(replica.gone_by, pod.gone_by.value_or(TimePoint::max()));
+        // No kubelet will confirm the end of a pod on a lost node.
+        if (!pod.terminating || !pod.node_lost)
+            replica.gone_by = std::max(replica.gone_by, pod.gone_by.value_or(TimePoint::max()));
         ++replica.placed_pods;
         replica.placed_gpus = replica.placed_gpus + gpus;
     }

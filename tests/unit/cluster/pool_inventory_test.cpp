@@ -156,6 +156,17 @@ TEST_CASE("pod table: replicas that only the status shows to terminate hold thei
     CHECK(rig.read().terminating == Replicas{0});
 }
 
+TEST_CASE("pod table: a pod that terminates on a lost node holds no budget") {
+    InventoryRig rig;
+    rig.pods[0]["metadata"]["deletionTimestamp"] = "1970-01-01T00:16:40Z";
+    rig.pool.replicas = rig.pool.serving = 3;
+    rig.pool.terminating = 1;
+    CHECK(rig.read().terminating == Replicas{1});
+    rig.pods[0]["status"]["conditions"] =
+        json::parse(R"([{"type":"Ready","status":"False"},{"type":"ContainersReady","status":"True"}])");
+    CHECK(rig.read().terminating == Replicas{0});
+}
+
 TEST_CASE("pod table: a pod that terminates past its grace period is named, and holds no budget") {
     InventoryRig rig;
     rig.pods[0]["metadata"]["deletionTimestamp"] = "1970-01-01T00:16:40Z";
