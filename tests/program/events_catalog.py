@@ -238,6 +238,7 @@ def urgent_job_arrives(stage: ClusterStage, draw: random.Random):
     with stage.lock:
         before = stage.look()
         victims = stage.cluster.preempt_for(stage.add_job("urgent", 5, priority=1000, priorityClassName="urgent"))
+    stage.needed_then = sum(min(model.serving, model.needed) * model.gpus for model in before.models.values())
     for name, model in before.models.items():
         lost = sum(victim.name.startswith(f"{name}-") for victim in victims)
         if lost and model.serving - lost < model.needed:

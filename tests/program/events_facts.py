@@ -68,6 +68,7 @@ class Look:
     pending: set[str] = dataclasses.field(default_factory=set)  # other teams' pods that wait for a node
     kept_out: set[str] = dataclasses.field(default_factory=set)  # models and such pods that would start without the spare replicas
     preempted: set[str] = dataclasses.field(default_factory=set)  # models that have lost a needed replica in this way
+    needed_then: int = 0  # the GPUs of the needed replicas that served when a pod could preempt them
 
     def under(self, scope: str | None) -> list[Model]:
         """The models that count against this budget."""

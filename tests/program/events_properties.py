@@ -151,5 +151,6 @@ def compare(findings: Findings, whole: Look, plain: Look, seconds: float) -> Non
             findings.doubt(rule, name, whole.now, seconds, worse[name])
         else:
             findings.clear(rule, name)
-    for name in whole.preempted if not plain.preempted else ():
+    # The planner that was a moment quicker to order a needed replica has more to lose.
+    for name in whole.preempted if not plain.preempted and whole.needed_then <= plain.needed_then else ():
         findings.add(rule, name, whole.now, "a needed replica was preempted. Without whole_nodes, none was.")

@@ -85,6 +85,7 @@ class ClusterStage(Stage):
         self.workloads: dict[str, FakeWorkload] = {}
         self.jobs: list[FakeObject] = []
         self.preempted: set[str] = set()
+        self.needed_then = 0
         for node in ("n1", "n2", "n3"):
             self.cluster.add_node(node)
             self.cluster.add_pod("ml", f"notebook-{node}", 1, node)
@@ -192,7 +193,7 @@ class ClusterStage(Stage):
         changes, look = super().step()
         with self.lock:
             pending = {job.name: pod for job in self.jobs if (pod := job.get()) and not node_of(pod)}
-            look.pending, look.preempted = set(pending), set(self.preempted)
+            look.pending, look.preempted, look.needed_then = set(pending), set(self.preempted), self.needed_then
             look.kept_out = {name for name, pod in pending.items() if self.fits_without_spare(pod)}
             look.kept_out |= {name for name, model in self.models.items() if self.is_kept_out(model)}
         return changes, look
