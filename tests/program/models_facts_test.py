@@ -19,13 +19,13 @@ class Facts(ModelsCase):
         chat.annotate(pause=None)
         planner.wait_for(lambda: chat.replicas == 2, "the minimum applies")
 
-    def check_still_counted(self, planner, code, state: str) -> None:
+    def check_still_counted(self, planner, code, state: str, stuck: int = 0) -> None:
         planner.wait_state("a_chat", state)
         day = {"name": "day", "cron": "* * * * *", "duration_s": 3600, "min_replicas": 8}
         code.annotate(min_replicas=None, schedules=json.dumps([day]))
         planner.wait_for(lambda: code.replicas > 2, "the free GPUs are used")
         self.assertEqual(code.replicas, 4)
-        planner.wait_for(lambda: "8 of 8 GPUs" in planner.command("status").stdout, "status counts them")
+        planner.wait_for(lambda: f"{8 + stuck} of 8 GPUs" in planner.command("status").stdout, "status counts them")
 
     def test_the_pods_of_a_refused_model_hold_their_gpus(self) -> None:
         self.cluster.add_model("a", "chat", replicas=2, gpus=2, itl="fast")
@@ -42,6 +42,13 @@ class Facts(ModelsCase):
         self.cluster.add_model("a", "chat", replicas=4, ready=False)
         code = self.cluster.add_model("b", "code", replicas=2, min_replicas=2)
         self.check_still_counted(self.serve_scaling(code, settings={"max_gpu_budget": 8}), code, "no_engine")
+
+    def test_the_stuck_pods_of_a_refused_model_hold_no_budget(self) -> None:
+        chat = self.cluster.add_model("a", "chat", replicas=4, itl="fast")
+        for pod in chat.pods()[:3]:
+            pod.terminate(30, ago_s=7200)
+        code = self.cluster.add_model("b", "code", replicas=2, min_replicas=2)
+        self.check_still_counted(self.serve_scaling(code, settings={"max_gpu_budget": 8}), code, "refused", stuck=3)
 
     def test_a_pod_that_fails_its_probe_but_works_counts_and_is_named(self) -> None:
         chat = self.cluster.add_model("a", "chat", rate=5, replicas=2, min_replicas=2)

@@ -98,6 +98,7 @@ struct ModelVerdict {
 // What the pods of a model hold while it has no planner.
 struct UnplannedGpus {
     Gpus gpus{};
+    Gpus stuck{};  // as in cluster::Holding. They cost money, but count against no budget.
     std::string gpu_type{};
     bool is_known = true;  // false until its pods have been listed
 

@@ -81,7 +81,7 @@ std::vector<runtime::SharedBudget::Member> ServeBudget::connect(const std::vecto
         members.push_back({nullptr, one.weight, one.most});
         if (one.unplanned && one.unplanned->is_known) {
             members.back().name_space = one.name_space;
-            members.back().unplanned = {one.unplanned->gpu_type, one.unplanned->gpus};
+            members.back().unplanned = {one.unplanned->gpu_type, one.unplanned->gpus - one.unplanned->stuck};
         }
         if (next == deployments_.end() || (*next)->name() != one.name) continue;
         const auto served = next++;

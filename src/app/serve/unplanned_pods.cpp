@@ -33,7 +33,7 @@ struct UnplannedPods::Watch {
     net::KubeClient client;
     connector::KubeFleet fleet;
     std::chrono::steady_clock::time_point opened_at = std::chrono::steady_clock::now();
-    std::optional<Gpus> gpus;  // as last known
+    std::optional<cluster::Holding> pods;  // as last known
 };
 
 UnplannedPods::UnplannedPods(boost::asio::io_context& io, const AppConfig& of_process,
@@ -80,11 +80,13 @@ bool UnplannedPods::update(ModelTable& table) {
             Watch* watch =
                 (watches_[object] = known ? std::move(known.mapped()) : open(object, config)).get();
             if (watch == nullptr) continue;
-            if (const auto holding = watch->fleet.holding(Role::decode, "")) watch->gpus = holding->gpus;
+            if (const auto holding = watch->fleet.holding(Role::decode, "")) watch->pods = holding;
             if (!held) held.emplace();
-            held->gpus = held->gpus + watch->gpus.value_or(Gpus{0});
+            const cluster::Holding pods = watch->pods.value_or(cluster::Holding{});
+            held->gpus = held->gpus + pods.gpus;
+            held->stuck = held->stuck + pods.stuck;
             held->gpu_type = watch->fleet.gpu_types(Role::decode, "").next;
-            if (!watch->gpus && std::chrono::steady_clock::now() < watch->opened_at + first_list_wait)
+            if (!watch->pods && std::chrono::steady_clock::now() < watch->opened_at + first_list_wait)
                 held->is_known = false;
         }
         if (held && held->is_known && held->gpus == Gpus{0}) held.reset();

@@ -128,11 +128,14 @@ std::optional<Gpus> PodTable::largest_replica() const {
     return largest;
 }
 
-Holding PodTable::holding(Gpus each) const {
+Holding PodTable::holding(Gpus each, TimePoint unix_time) const {
     Holding holding;
     for (const Replica& replica : replicas_) {
         holding.replicas += static_cast<double>(replica.placed_pods) / static_cast<double>(replica.size);
-        holding.gpus = holding.gpus + (knows_replicas_ ? replica.held(each) : replica.placed_gpus);
+        const Gpus gpus = knows_replicas_ ? replica.held(each) : replica.placed_gpus;
+        holding.gpus = holding.gpus + gpus;
+        if (replica.terminating && wire::is_stuck_terminating(replica.gone_by, unix_time))
+            holding.stuck = holding.stuck + gpus;
     }
     if (!knows_replicas_)
         holding.replicas = static_cast<double>(holding.gpus.count()) / static_cast<double>(each.count());

@@ -21,6 +21,7 @@ namespace dynaplan::cluster {
 struct Holding {
     double replicas = 0.0;  // a group of which only some pods have a node counts in part
     Gpus gpus{};
+    Gpus stuck{};  // of those, in pods that terminate long past their grace period
 };
 
 // Types as in wire/kube/gpu_type.hpp.
@@ -54,7 +55,7 @@ public:
     [[nodiscard]] std::optional<Gpus> largest_replica() const;
 
     // In the next two, a replica that has no pod yet, or whose pods name no GPUs, counts as `each`.
-    [[nodiscard]] Holding holding(Gpus each) const;
+    [[nodiscard]] Holding holding(Gpus each, TimePoint unix_time) const;
     struct Division {
         Gpus expected_gpus{};
         Replicas surplus{};  // that have a node and are not stuck, beyond the expected and the serving ones

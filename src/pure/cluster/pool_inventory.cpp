@@ -26,7 +26,7 @@ Gpus PoolInventory::each() const {
 
 std::optional<Holding> PoolInventory::holding() const {
     if (!table_) return std::nullopt;
-    const Holding holding = table_->holding(each());
+    const Holding holding = table_->holding(each(), read_at_);
     // Pods that name no GPUs count as replicas, so it must be known how many make up one.
     const bool known = table_->knows_replicas() || holding.gpus > Gpus{0} || table_->pods().empty();
     return known ? std::optional{holding} : std::nullopt;
@@ -35,6 +35,7 @@ std::optional<Holding> PoolInventory::holding() const {
 // A custom resource may publish a selector that misses its pods.
 void PoolInventory::read_pods(const wire::GraphPool& pool, Sources& sources) {
     table_.reset();
+    read_at_ = sources.unix_time;
     if (!sources.selected) return;
     const bool fixed_size = options_.stated_gpus || (!options_.costs.count_nodes && pool.nodes > 1);
     PodTable table{pool, std::move(*sources.selected), sources.claims, fixed_size};

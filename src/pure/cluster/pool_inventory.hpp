@@ -78,6 +78,7 @@ private:
     Replicas expected_{0};
     std::optional<wire::GraphPool> last_found_;
     std::optional<PodTable> table_;
+    TimePoint read_at_{};          // the table, in Unix time
     bool selector_works_ = false;  // it has found the pods of ready replicas
     PendingPods pending_;
     ScaleHistory history_;
