@@ -52,8 +52,8 @@ zmq_dep = [dependency('libzmq'), dependency('cppzmq', include_type: 'system')]
 nats_dep = dependency('libnats', include_type: 'system')
 prometheus_dep = dependency('prometheus-cpp-core', include_type: 'system')
 
-# A target with several source files compiles them in a few units, which tools/unity.py writes.
-unify = [find_program('python3'), files('tools/unity.py'), '@INPUT@', '--', '@OUTPUT@']
+# A target with several source files compiles them in a few units, which tools/meson_support/unity.py writes.
+unify = [find_program('python3'), files('tools/meson_support/unity.py'), '@INPUT@', '--', '@OUTPUT@']
 units = '@0@-1.cpp @0@-2.cpp @0@-3.cpp @0@-4.cpp @0@-5.cpp @0@-6.cpp @0@-7.cpp @0@-8.cpp @0@-9.cpp @0@-10.cpp'
 
 subdir('src')

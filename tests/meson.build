@@ -76,7 +76,7 @@ foreach name : ['pool_decisions_test', 'review_program_test',
   test(name, find_program('python3'), suite: 'program', timeout: 300, depends: [dynaplan, make_recording],
     args: [files('program/' + name + '.py'), dynaplan, make_recording, meson.project_source_root()])
 endforeach
-# The life of a model, on a stand-in for a cluster. tools/configured_tests.py selects these by name for the sanitizers.
+# The life of a model, on a stand-in for a cluster. tools/test_runner/configured_tests.py selects these by name for the sanitizers.
 models_env = get_option('b_sanitize') == 'none' ? {} : {'DYNAPLAN_CASES_AT_ONCE': '2', 'DYNAPLAN_TEST_WAIT_S': '300'}
 foreach name : ['budget_answers_test', 'models_failures_test', 'models_file_test', 'models_kinds_test', 'models_conditions_test',
     'models_costs_test', 'models_labels_test', 'models_limits_test', 'models_seeded_test',

@@ -11,14 +11,16 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from dynamo_replay import report
-from dynamo_replay.results import Result, Run, load, save
-from dynamo_replay.runner import Runner
-from dynamo_replay.scenarios import SCENARIOS, replicas
-from dynamo_replay.workloads import Failure
-from base_rig.installation import Unavailable
-
 ROOT = Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(ROOT / "tools/rigs"))
+
+from dynamo_replay import report  # noqa: E402
+from dynamo_replay.results import Result, Run, load, save  # noqa: E402
+from dynamo_replay.runner import Runner  # noqa: E402
+from dynamo_replay.scenarios import SCENARIOS, replicas  # noqa: E402
+from dynamo_replay.workloads import Failure  # noqa: E402
+from base_rig.installation import Unavailable  # noqa: E402
+
 PAGE = ROOT / "docs/benchmarks/simulator.md"
 GENERATED = re.compile(r"(<!-- check_simulator\.py -->).*?(<!-- end -->)", re.S)
 MAX_POINTS = 5.0

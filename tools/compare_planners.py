@@ -11,14 +11,16 @@ import sys
 import tempfile
 from pathlib import Path
 
-from dynamo_replay import picture, report
-from dynamo_replay.results import Results, load, save
-from dynamo_replay.runner import Runner, runs_of, search_equal
-from dynamo_replay.scenarios import PLANNERS, SCENARIOS
-from dynamo_replay.workloads import Failure
-from base_rig.installation import Unavailable
-
 ROOT = Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(ROOT / "tools/rigs"))
+
+from dynamo_replay import picture, report  # noqa: E402
+from dynamo_replay.results import Results, load, save  # noqa: E402
+from dynamo_replay.runner import Runner, runs_of, search_equal  # noqa: E402
+from dynamo_replay.scenarios import PLANNERS, SCENARIOS  # noqa: E402
+from dynamo_replay.workloads import Failure  # noqa: E402
+from base_rig.installation import Unavailable  # noqa: E402
+
 PUBLISHED = (ROOT / report.PAGE).with_suffix(".jsonl")
 EQUAL_PERCENTS = [50.0, 70.0, 80.0, 90.0, 95.0]
 

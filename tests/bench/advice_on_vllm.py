@@ -12,7 +12,7 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path.insert(0, str(ROOT / "tools/rigs"))
 
 from base_rig.figures import PLAIN  # noqa: E402
 from base_rig.fleet import FIRST_PORT  # noqa: E402

@@ -11,7 +11,7 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path.insert(0, str(ROOT / "tools/rigs"))
 
 from base_rig.comparison import Statements, compare  # noqa: E402
 from dynamo_rig.deployment import Deployment  # noqa: E402

@@ -8,7 +8,7 @@ import pathlib
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path.insert(0, str(ROOT / "tools/rigs"))
 
 from base_rig.figures import table_header, table_row  # noqa: E402
 from base_rig.installation import Unavailable, install  # noqa: E402

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 
 import manual
 
-sys.path.append(str(manual.ROOT / "tools"))
+sys.path.append(str(manual.ROOT / "tools/rigs"))
 
 from base_rig.installation import Unavailable  # noqa: E402
 from base_rig.isolation import enter_network_namespace, exit_on_sigterm  # noqa: E402

@@ -35,7 +35,8 @@ class Contents(unittest.TestCase):
     def test_notices_name_every_library(self):
         libraries = set(re.findall(r"^library +(\S+)", (ROOT / "tools/setup").read_text(), re.M))
         libraries.remove("doctest_headers")  # only in tests
-        libraries |= {" ".join(pair) for pair in json.loads((ROOT / "tools/npm/package.json").read_text())["dependencies"].items()}
+        package = json.loads((ROOT / "tools/meson_support/npm/package.json").read_text())
+        libraries |= {" ".join(pair) for pair in package["dependencies"].items()}
         notices = (self.docs / "THIRD_PARTY_NOTICES.txt").read_text().lower()
         self.assertEqual([name for name in libraries if name.lower() not in notices], [])
 

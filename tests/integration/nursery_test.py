@@ -32,7 +32,7 @@ LIMIT_S = 20  # only a fault reaches it
 
 class Nursery(unittest.TestCase):
     def check_replica_ends(self, end, engine="plain"):
-        with subprocess.Popen([sys.executable, "-B", "-c", NURSERY.format(engine)], cwd=ROOT / "tools", text=True,
+        with subprocess.Popen([sys.executable, "-B", "-c", NURSERY.format(engine)], cwd=ROOT / "tools/rigs", text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE) as nursery:
             self.assertEqual(nursery.stdout.readline(), "ready\n")
             print(json.dumps([[], os.devnull, {}]), file=nursery.stdin, flush=True)

@@ -56,7 +56,8 @@ class CacheCase(unittest.TestCase):
 class ClangTidy(CacheCase):
     def checkout(self, name):
         root = super().checkout(name)
-        for folder, patterns in ("tests/lint", ("*.py", "*.yaml", "*.txt")), ("tools", ("tidy.py", "unity.py")):
+        copied = {"tests/lint": ("*.py", "*.yaml", "*.txt"), "tools": ("tidy.py",), "tools/meson_support": ("unity.py",)}
+        for folder, patterns in copied.items():
             (root / folder).mkdir(parents=True)
             for path in (path for pattern in patterns for path in (ROOT / folder).glob(pattern)):
                 shutil.copy(path, root / folder)

@@ -1,4 +1,4 @@
-"""Runs a module's unittest cases and closes with the line that tools/summarise_tests.py counts."""
+"""Runs a module's unittest cases and closes with the line that tools/test_runner/summarise_tests.py counts."""
 
 import os
 import sys

@@ -7,7 +7,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path.insert(0, str(ROOT / "tools/test_runner"))
 
 import case_runner  # noqa: E402
 from configured_tests import read_tests  # noqa: E402
@@ -78,7 +78,7 @@ class LongParts(SampleCase):
         self.commit()
         self.add_file("docs/a.txt")
         self.assertEqual(self.listed("--long", "--since", "HEAD"), set())
-        self.add_file("tools/sglang_rig/a.py")
+        self.add_file("tools/rigs/sglang_rig/a.py")
         self.assertEqual(self.listed("--long", "--since", "HEAD"), {"sglang"})
         self.commit()
         self.git("mv", "tools/packaging/a", "docs/b.txt")

@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tools/meson_support")]
 
 import clang_checks  # noqa: E402
 import lint_units  # noqa: E402
@@ -75,7 +75,7 @@ class Linters:
     def run(self, tool: str, *arguments: str) -> subprocess.CompletedProcess:
         return subprocess.run([self.program(tool), *arguments], cwd=self.root, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              env={**os.environ, "NODE_PATH": str(self.build / "eslint/node_modules")})
+                              env={**os.environ, "NODE_PATH": str(self.build / "eslint/node_modules"), "MYPYPATH": "tools/rigs"})
 
     def files_for(self, tool: str, paths: set[str]) -> list[str]:
         return sorted(path for path in paths if (path in self.new or tool == "clang-tidy" and path.startswith("src/pure/"))

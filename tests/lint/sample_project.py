@@ -8,8 +8,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COPIED = (".ci/run", "tools/test", "tools/run_tests.py", "tools/configured_tests.py", "tools/long_parts.py", "tools/low_priority",
-          "tools/summarise_tests.py", "tools/skipped_cases.py")
+COPIED = (".ci/run", "tools/test")
 SETUP = '#!/bin/sh\nfolder=${2:-build}\n[ -e "$folder/build.ninja" ] || meson setup "$folder" >/dev/null\n'
 START = """project('sample')
 sh = find_program('sh')
@@ -32,6 +31,7 @@ class SampleCase(unittest.TestCase):
         for name in COPIED:
             (self.root / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / name, self.root / name)
+        shutil.copytree(ROOT / "tools/test_runner", self.root / "tools/test_runner")
         (self.root / "src/edge").mkdir(parents=True)
         (self.root / "tools/setup").write_text(SETUP)
         (self.root / "tools/setup").chmod(0o755)

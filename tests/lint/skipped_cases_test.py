@@ -45,7 +45,7 @@ class SkippedCases(unittest.TestCase):
 
     def summary(self) -> list[str]:
         logs = sorted(self.root.glob("*/meson-logs/testlog.json"))
-        return subprocess.run([sys.executable, HERE.parents[1] / "tools/summarise_tests.py", *logs],
+        return subprocess.run([sys.executable, HERE.parents[1] / "tools/test_runner/summarise_tests.py", *logs],
                               stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
 
     def test_a_case_that_another_filter_selects_is_not_skipped(self) -> None:

@@ -1,4 +1,4 @@
-"""tools/summarise_tests.py counts cases as spec says: doctest's closing line, our own, or one case a test."""
+"""tools/test_runner/summarise_tests.py counts cases as spec says: doctest's closing line, our own, or one case a test."""
 
 import contextlib
 import io
@@ -8,7 +8,7 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/test_runner"))
 
 import case_runner  # noqa: E402
 import summarise_tests as summarise  # noqa: E402

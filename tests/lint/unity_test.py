@@ -1,4 +1,4 @@
-"""Which files tools/unity.py compiles together."""
+"""Which files tools/meson_support/unity.py compiles together."""
 
 import os
 import pathlib
@@ -6,7 +6,7 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/meson_support"))
 
 import case_runner  # noqa: E402
 import unity  # noqa: E402

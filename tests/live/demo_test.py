@@ -50,8 +50,9 @@ class Checkout:
             (self.root / path).parent.mkdir(parents=True, exist_ok=True)
             (self.root / path).write_text(f"#!/usr/bin/env bash\n{code}\n")
             (self.root / path).chmod(0o755)
-        for path in ROOT.glob("tools/demo*"):
-            shutil.copy(path, self.root / "tools")
+        (self.root / "tools/rigs").mkdir()
+        for path in "tools/demo", "tools/rigs/demo_text.py":
+            shutil.copy(ROOT / path, self.root / path)
         self.process = subprocess.Popen([self.root / "tools/demo"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                                         env=os.environ | {"PATH": f"{self.root}/bin:{os.environ['PATH']}"})
         self.output = ""

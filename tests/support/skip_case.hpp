@@ -7,7 +7,7 @@
 
 namespace dynaplan::support {
 
-// Call this before a case returns early. doctest counts that case as passed, so tools/summarise_tests.py
+// Call this before a case returns early. doctest counts that case as passed, so summarise_tests.py
 // reads this line.
 inline void skip_case(const std::string& reason) {
     std::printf("skipped while running: %s (%s)\n", doctest::getContextOptions()->currentTest->m_name,

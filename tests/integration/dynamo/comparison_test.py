@@ -18,7 +18,7 @@ import unittest
 from xml.etree import ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests/docs")]
+sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tools/rigs"), str(ROOT / "tests/docs")]
 
 import compare_planners  # noqa: E402
 import manual  # noqa: E402

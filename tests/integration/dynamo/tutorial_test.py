@@ -10,7 +10,7 @@ import unittest
 from datetime import datetime
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[1:1] = [str(ROOT / "tools"), str(ROOT / "tests/docs")]
+sys.path[1:1] = [str(ROOT / "tools/rigs"), str(ROOT / "tests/docs")]
 
 import manual  # noqa: E402
 from base_rig.installation import install, require_programs  # noqa: E402

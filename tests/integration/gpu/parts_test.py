@@ -9,7 +9,7 @@ import unittest
 from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[1:1] = [str(ROOT / "tools"), str(ROOT / "tests/lint")]
+sys.path[1:1] = [str(ROOT / "tools/rigs"), str(ROOT / "tests/lint")]
 
 import case_runner  # noqa: E402
 from base_rig.load import Request  # noqa: E402

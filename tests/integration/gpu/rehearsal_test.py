@@ -13,7 +13,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 DYNAPLAN, FOLDER = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
-sys.path[1:1] = [str(ROOT / "tools"), str(ROOT / "tests/lint")]
+sys.path[1:1] = [str(ROOT / "tools/rigs"), str(ROOT / "tests/lint")]
 
 import case_runner  # noqa: E402
 from base_rig.installation import Unavailable, install  # noqa: E402
@@ -88,7 +88,7 @@ class Rehearsal(unittest.TestCase):
         (FOLDER / "nvidia-smi").write_text("#!/bin/sh\necho timed, 0, 0, 30000\n")
         (FOLDER / "nvidia-smi").chmod(0o755)
         demo("tools/demo --gpu llama-8b --level eager --out ordinary", "--program", DYNAPLAN, VLLM_USE_V2_MODEL_RUNNER="1",
-             PATH=f"{FOLDER}:{vllm.python.parent}:{os.environ['PATH']}", PYTHONPATH=str(ROOT / "tools/vllm_rig/plugin"),
+             PATH=f"{FOLDER}:{vllm.python.parent}:{os.environ['PATH']}", PYTHONPATH=str(ROOT / "tools/rigs/vllm_rig/plugin"),
              TIMED_GPU=json.dumps({"base_ms": 10, "prefill_token_ms": 0.1, "decode_token_ms": 0.4, "context_token_ms": 0}))
         results = self.results("ordinary", "llama-8b")
         self.assertEqual((results["engine"]["vllm"], results["engine"]["lean"]), (vllm.version, False))

@@ -12,7 +12,7 @@ import urllib.error
 import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / part) for part in ("tools", "tests/program", "tests/support", "tests/lint")]
+sys.path += [str(ROOT / part) for part in ("tools/rigs", "tests/program", "tests/support", "tests/lint")]
 sys.dont_write_bytecode = True
 from base_rig.isolation import enter_network_namespace  # noqa: E402
 from live_programs import BOUND_S, Planner, Program, until  # noqa: E402

@@ -5,7 +5,7 @@ import pathlib
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[1:1] = [str(ROOT / "tools"), str(ROOT / "tests/integration")]
+sys.path[1:1] = [str(ROOT / "tools/rigs"), str(ROOT / "tests/integration")]
 
 import disagg  # noqa: E402
 import estimates  # noqa: E402

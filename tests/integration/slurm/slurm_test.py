@@ -13,7 +13,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[1:1] = [str(ROOT / folder) for folder in ("tools", "tests/docs", "tests/integration/kubernetes")]
+sys.path[1:1] = [str(ROOT / folder) for folder in ("tools/rigs", "tests/docs", "tests/integration/kubernetes")]
 
 import foreign  # noqa: E402
 

@@ -10,7 +10,7 @@
 
 namespace dynaplan::unattended {
 
-// The suite long sets UNATTENDED_MOST_BROKEN_PER_1000. tools/summarise_tests.py repeats the printed line.
+// The suite long sets UNATTENDED_MOST_BROKEN_PER_1000. tools/test repeats the printed line.
 inline void check_broken_seeds(std::uint64_t broken, std::uint64_t seeds) {
     constexpr std::uint64_t all = 1000;
     const std::uint64_t most = (seeds * setting("UNATTENDED_MOST_BROKEN_PER_1000", all) + all - 1) / all;

@@ -17,7 +17,7 @@ from .processes import Processes
 FIRST_PORT = 8100
 ROUTER_METRICS_PORT = 29000
 ROUND_ROBIN = ("--policy", "round_robin")
-TOOLS = Path(__file__).resolve().parents[1]
+RIGS = Path(__file__).resolve().parents[1]
 ENVIRONMENT = {"DO_NOT_TRACK": "1", "HF_HUB_OFFLINE": "1", "NO_COLOR": "1", "OMP_NUM_THREADS": "1", "TOKENIZERS_PARALLELISM": "false"}
 
 
@@ -26,7 +26,7 @@ def url(port: int) -> str:
 
 
 class BaseFleet(ABC):
-    product: str  # as in tools/PRODUCT_rig
+    product: str  # as in tools/rigs/PRODUCT_rig
 
     def __init__(self, processes: Processes, installation: Installation, engine: BaseEngine, routing: Sequence[str],
                  variables: Mapping[str, str]) -> None:
@@ -36,7 +36,7 @@ class BaseFleet(ABC):
         self._engines: dict[int, BaseEngine] = {}
         self._sockets = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)  # The folder's path may be too long for them.
         self.sockets = Path(self._sockets.name)
-        path = os.pathsep.join([str(TOOLS), str(TOOLS / f"{self.product}_rig/plugin")])
+        path = os.pathsep.join([str(RIGS), str(RIGS / f"{self.product}_rig/plugin")])
         self._nursery = Nursery(processes, [installation.python, "-m", f"{self.product}_rig.nursery", MODEL],
                                 {"PYTHONPATH": path, "TMPDIR": self._sockets.name, **variables})
         processes.start("router", [installation.python, "-m", f"{self.product}_router.launch_router", "--host", "127.0.0.1",

@@ -15,7 +15,7 @@ import re
 import sys
 from dataclasses import dataclass, field
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE_ROOTS = [ROOT / folder for folder in ("src/pure", "src/edge", "src", "tests", "tests/unit")]
 # Limits the compiler's memory, and the time to rebuild after one edit.
 UNIT_LINES = 3000

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from .demo import cell
 from .figures import PLAIN
-from .fleet import TOOLS, url
+from .fleet import RIGS, url
 from .load import ENTRY_PORT, MODEL, WORDS, Summary
 from .planner import API_PORT
 from .routed import RoutedDeployment
@@ -84,7 +84,7 @@ def run(deployment: RoutedDeployment) -> Outcome:
     alone = send_load(deployment, results)
     print(f"\n   The same load again, while the example dispatcher works on {BACKLOG} batch requests.")
     write_backlog(deployment.folder / "requests.jsonl", deployment.text_prompts)
-    deployment.processes.start("dispatcher", [sys.executable, TOOLS.parent / "docs/examples/batch-dispatcher/dispatcher.py",
+    deployment.processes.start("dispatcher", [sys.executable, RIGS.parents[1] / "docs/examples/batch-dispatcher/dispatcher.py",
                                               "requests.jsonl", results, "--endpoint", url(ENTRY_PORT), "--planner", url(API_PORT)])
     beside = send_load(deployment, results)
     deployment.snapshot("end")

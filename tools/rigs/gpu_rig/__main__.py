@@ -23,7 +23,7 @@ from .models import MEASURED
 from .phase import Overrun, Phase, Trial
 from .replicas import Vllm
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 PHASES = ("llama-8b", "loop", "qwen-30b-a3b", "qwen-32b")
 LIMIT_S = 1200
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)

@@ -32,7 +32,7 @@ class Installation:
 
 def install(product: str, version: str | None = None) -> Installation:
     """Installs that version of `dynamo`, `vllm` or `sglang`, or the default one, unless it is there. This needs the machine's network."""
-    command = [str(Path(__file__).resolve().parents[1] / "setup"), f"--{product}", *([version] if version else [])]
+    command = [str(Path(__file__).resolve().parents[2] / "setup"), f"--{product}", *([version] if version else [])]
     result = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
     if result.returncode:
         raise Unavailable(f"tools/setup --{product} failed; see its message above")

@@ -15,7 +15,8 @@ import long_parts
 import summarise_tests
 from configured_tests import QUICK_SUITES, SLOW_CHECKS, Test, read_tests
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
+LOW_PRIORITY = Path(__file__).resolve().with_name("low_priority")
 CORES = len(os.sched_getaffinity(0))
 
 
@@ -148,7 +149,7 @@ def run(build: Build, tests: list[Test]) -> list[Path]:
     # The long tests start whole clusters.
     at_once = min(build.waiting_at_once, CORES + 2) if any("long" in test.suites for test in waiting) else build.waiting_at_once
     wait_for(start("waiting", waiting, at_once),
-             start("computing", [test for test in together if test.computes()], CORES, ROOT / "tools/low_priority" if waiting else None))
+             start("computing", [test for test in together if test.computes()], CORES, LOW_PRIORITY if waiting else None))
     wait_for(start("alone", [test for test in tests if test.runs_alone], 1))
     return logs
 

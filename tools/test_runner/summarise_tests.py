@@ -96,7 +96,7 @@ def run_of(record: dict, build: pathlib.Path) -> skipped_cases.Run:
     skips = {case: reason or NO_REASON for _, case, reason in SKIPPED.findall(text)} if count else {}
     skips |= {f"{name} {number}": why_skipped(record) for number in range(count - len(skips))}  # those without a name
     left_out = [int(row[3]) for row in DOCTEST.findall(text)]
-    command = tuple(word for word in record.get("command") or () if not word.endswith("/tools/low_priority"))
+    command = tuple(word for word in record.get("command") or () if not word.endswith("/tools/test_runner/low_priority"))
     return skipped_cases.Run(name, command, build, record.get("result") in GOOD,
                              sum(left_out) if left_out else None, skips)
 

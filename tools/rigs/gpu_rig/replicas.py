@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from base_rig.fleet import ENVIRONMENT, FIRST_PORT, TOOLS
+from base_rig.fleet import ENVIRONMENT, FIRST_PORT, RIGS
 from base_rig.installation import Unavailable
 from base_rig.load import MODEL
 from base_rig.nursery_client import Nursery
@@ -34,7 +34,7 @@ class Vllm:
     rehearsal: bool = False
 
     def variables(self) -> dict[str, str]:
-        path = [TOOLS, TOOLS / "gpu_rig/plugin", self.site, os.environ.get("PYTHONPATH")]
+        path = [RIGS, RIGS / "gpu_rig/plugin", self.site, os.environ.get("PYTHONPATH")]
         return {**VARIABLES, **(LEAN if self.site else {}), **(REHEARSAL if self.rehearsal else {}),
                 "PYTHONPATH": os.pathsep.join(map(str, filter(None, path)))}
 
