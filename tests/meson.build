@@ -24,7 +24,7 @@ test_dep = optimized_test_dep
 check_vectors_src = files('check_vectors/check_arima.cpp', 'check_vectors/check_core.cpp', 'check_vectors/check_dgd.cpp', 'check_vectors/check_discovery.cpp', 'check_vectors/check_event.cpp',
   'check_vectors/check_event_plane.cpp', 'check_vectors/check_global_planner.cpp', 'check_vectors/check_fpm_wire.cpp', 'check_vectors/check_schemas.cpp',
   'check_vectors/check_models.cpp', 'check_vectors/check_predictor.cpp', 'check_vectors/check_prophet.cpp', 'check_vectors/check_virtual.cpp',
-  'check_vectors/check_worker_metadata.cpp', 'check_vectors/compare.cpp', 'check_vectors/etcd_in_memory.cpp',
+  'check_vectors/check_worker_metadata.cpp', 'check_vectors/compare.cpp', 'check_vectors/core_scenario.cpp', 'check_vectors/etcd_in_memory.cpp',
   'check_vectors/etcd_keys_store.cpp', 'check_vectors/fpm_json.cpp', 'check_vectors/model_json.cpp', 'check_vectors/observation.cpp',
   'check_vectors/report.cpp', 'check_vectors/run.cpp', 'check_vectors/virtual_scenario.cpp')
 # connector: what is in etcd's keys, and how a decision is written there.
@@ -42,7 +42,7 @@ foreach kind : ['core', 'models', 'event-plane', 'predictors']
 endforeach
 check_vectors_test_units = custom_target(command: unify, output: units.format('check_vectors_test').split(),
   input: files('check_vectors/check_arima_test.cpp', 'check_vectors/check_global_planner_test.cpp',
-    'check_vectors/check_vectors_test.cpp', 'check_vectors/check_virtual_test.cpp'))
+    'check_vectors/check_vectors_test.cpp', 'check_vectors/check_virtual_test.cpp', 'check_vectors/core_scenario_test.cpp'))
 test('check_vectors', executable('check_vectors_test', check_vectors_test_units,
   link_with: check_vectors_lib,
   include_directories: include_directories('.'), dependencies: check_vectors_deps + [test_dep]), suite: 'unit')

@@ -64,7 +64,7 @@ app_cli_src = files(
   'cli/operate/engine_text.cpp',
   'cli/operate/node_text.cpp', 'cli/operate/planner_client.cpp', 'cli/operate/text_table.cpp', 'cli/operate/command_decisions_list.cpp',
   'cli/profile/command_profile.cpp', 'cli/profile/profile_answers.cpp',
-  'cli/replay/command_replay.cpp', 'cli/replay/command_replay_core.cpp', 'cli/replay/command_replay_journal.cpp',
+  'cli/replay/command_replay.cpp', 'cli/replay/command_replay_journal.cpp',
   'cli/replay/command_replay_json.cpp', 'cli/replay/command_replay_sizing.cpp', 'cli/replay/command_replay_steps.cpp',
   'cli/replay/command_replay_text.cpp', 'cli/replay/command_replay_trace.cpp',
   'cli/replay/command_replay_verdict.cpp', 'cli/replay/journal_segments.cpp',

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "bench/row.hpp"
+#include "check_vectors/core_scenario.hpp"
 #include "core/assert.hpp"
 #include "plan/classic/rules.hpp"
-#include "replay/core_scenario.hpp"
 #include "support/paths.hpp"
 
 namespace dynaplan::bench {
@@ -17,8 +17,8 @@ namespace dynaplan::bench {
 namespace {
 
 struct Scenario {
-    replay::CoreScenario file;
-    std::vector<replay::CoreTick> ticks;
+    check_vectors::CoreScenario file;
+    std::vector<check_vectors::CoreTick> ticks;
     std::vector<TickInput> inputs;  // views of the ticks
 };
 
@@ -26,18 +26,18 @@ std::shared_ptr<const Scenario> read_scenario(const std::string& name) {
     std::ifstream in{support::source_path("tests/vectors/core/" + name + ".json")};
     DYNAPLAN_ASSERT(in.good());
     const std::string text{std::istreambuf_iterator<char>{in}, {}};
-    auto file = replay::CoreScenario::open(text);
+    auto file = check_vectors::CoreScenario::open(text);
     DYNAPLAN_ASSERT(file && file->start());
     auto s = std::make_shared<Scenario>(Scenario{std::move(*file), {}, {}});
     for (;;) {
-        replay::CoreTick tick;
+        check_vectors::CoreTick tick;
         const auto more = s->file.next(tick);
         DYNAPLAN_ASSERT(more);
         if (!*more) break;
         DYNAPLAN_ASSERT(!tick.scheduled && !tick.update_capabilities);
         s->ticks.push_back(std::move(tick));
     }
-    for (const replay::CoreTick& tick : s->ticks) s->inputs.push_back(tick.input());
+    for (const check_vectors::CoreTick& tick : s->ticks) s->inputs.push_back(tick.input());
     return s;
 }
 

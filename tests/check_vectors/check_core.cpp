@@ -4,10 +4,10 @@
 #include <stdexcept>
 #include <string>
 
+#include "check_vectors/core_scenario.hpp"
 #include "check_vectors/kinds.hpp"
 #include "check_vectors/model_json.hpp"
 #include "plan/classic/rules.hpp"
-#include "replay/core_scenario.hpp"
 
 namespace dynaplan::check_vectors {
 
@@ -80,8 +80,7 @@ void check_probe(Report& report, const json& probe, const plan::Rules& rules) {
 }
 
 // False: the reference raised out of this tick, and nothing after it is to be compared.
-bool run_tick(const json& t, const replay::CoreTick& read, plan::Rules& rules, ScheduledTick& next,
-              Report& report) {
+bool run_tick(const json& t, const CoreTick& read, plan::Rules& rules, ScheduledTick& next, Report& report) {
     report.only_members("tick", t, {"in", "out", "tick", "quirk", "update_capabilities"});
     report.only_members("in", t.at("in"), {"now_s", "traffic", "worker_counts", "fpm"});
     if (read.update_capabilities) rules.set_capabilities(*read.update_capabilities);
@@ -114,7 +113,7 @@ void check_scenario(const json& file, Report& report) {
     report.only_members("file", file,
                         {"schema", "name", "note", "config", "effective_config", "capabilities", "bootstrap",
                          "warmup", "initial", "numerics", "ticks", "final_models", "upstream_quirk"});
-    auto scenario = replay::CoreScenario::open(file.dump());
+    auto scenario = CoreScenario::open(file.dump());
     if (!scenario) throw std::runtime_error(scenario.error().message);
     plan::Rules rules{scenario->config()};
     scenario->prepare(rules);
@@ -123,7 +122,7 @@ void check_scenario(const json& file, Report& report) {
         next = rules.initial_tick(*start);
         compare_tick(report, "initial.next_tick", file["initial"].at("next_tick"), next);
     }
-    replay::CoreTick tick;
+    CoreTick tick;
     std::int64_t index = 0;
     for (const json& t : file.at("ticks")) {
         report.at_step("tick " + std::to_string(index++));
@@ -146,7 +145,7 @@ void check_scenario(const json& file, Report& report) {
 
 void check_core(const json& file, Report& report) {
     const std::string schema = file.value("schema", "");
-    if (schema != replay::core_scenario_schema) return report.fail_file("unknown schema '" + schema + "'");
+    if (schema != core_scenario_schema) return report.fail_file("unknown schema '" + schema + "'");
     report.run_case(file.value("name", "scenario"), [&] { check_scenario(file, report); });
 }
 

@@ -394,52 +394,6 @@ class Scenarios(Case):
         path = self.write("c.jsonl", ['{"config":{"itl":-1}}', self.LINES[2]])
         self.assertIn("c.jsonl:1", self.run_program("replay", path, code=2).stderr)
 
-    def test_core_scenarios_are_compared_and_the_first_difference_is_3(self) -> None:
-        files = sorted((ROOT / "tests" / "vectors" / "core").glob("*.json"))[:12]
-        self.assertTrue(files)
-        said = self.replay(*map(str, files))
-        self.assertEqual(said["kind"], "core scenario")
-        self.assertGreater(said["summary"]["ticks"], 12)
-        for path in files:
-            scenario = json.loads(path.read_text())
-            decided = [t for t in scenario["ticks"] if t["out"].get("scale_to")]
-            if decided:
-                side = next(k for k, v in decided[0]["out"]["scale_to"].items() if v is not None)
-                decided[0]["out"]["scale_to"][side] += 1
-                changed = self.replay(self.write("changed.json", json.dumps(scenario)), code=3)
-                self.assertEqual(len(changed["differences"]), 1)
-                return
-        self.fail("no golden file decides anything")
-
-    def golden(self) -> tuple[str, dict]:
-        path = ROOT / "tests" / "vectors" / "core" / "many_engines_24x2.json"
-        return str(path), json.loads(path.read_text())
-
-    def test_a_core_scenario_has_no_journal_and_no_file_is_left(self) -> None:
-        path, _ = self.golden()
-        out, effects = self.path("out.journal"), self.path("e.jsonl")
-        told = self.run_program("replay", path, "--journal", out, "--effects", effects, code=2)
-        self.assertEqual(told.stdout, "")
-        self.assertIn(out, told.stderr)
-        self.assertIn("--effects", told.stderr)
-        self.assertFalse(os.path.exists(out) or os.path.exists(effects))
-        kept = self.write("kept.journal", b"of an earlier run")
-        self.run_program("replay", path, "--journal", kept, code=2)
-        self.assertEqual(pathlib.Path(kept).read_bytes(), b"of an earlier run")
-        said = self.replay(path, "--effects", effects)
-        self.assertEqual(len(pathlib.Path(effects).read_text().splitlines()), len(said["decisions"]))
-
-    def test_a_damaged_core_scenario_is_1_with_its_place_and_what_is_sound_before_it_counts(self) -> None:
-        _, scenario = self.golden()
-        scenario["ticks"][3]["in"]["now_s"] = "soon"
-        path = self.write("bad.json", json.dumps(scenario))
-        said = self.replay(path, code=1)
-        self.assertEqual(said["problems"], [
-            f'{path}: ticks[3].in.now_s: must be a number, "NaN", "Infinity" or "-Infinity", not "soon"'])
-        self.assertEqual(said["summary"]["ticks"], 3)
-        cut = self.run_program("replay", self.write("cut.json", json.dumps(scenario)[:5000]), code=1).stderr
-        self.assertRegex(cut, r"cut\.json: invalid JSON: parse error at line 1, column \d+")
-
 
 if __name__ == "__main__":
     case_runner.run()

@@ -155,7 +155,9 @@ class Check(Case):
             self.assertIn("--max-replicas", self.run_replay(SAMPLE, "--max-replicas", limit, code=2).stderr)
         self.assertIn("twice", self.run_replay(SAMPLE, "--max-replicas", 2, "--max-replicas", 3, code=2).stderr)
         self.assertIn("--journal", self.run_replay(self.write("steps.jsonl", decode_steps()), "--max-replicas", 2, code=2).stderr)
-        self.assertIn("--set", self.run_replay(ROOT / "tests/vectors/core/many_engines_24x2.json", "--set", "itl=9", code=2).stderr)
+        stored = ROOT / "tests/stored/release-0.5.0/journal/_budget/000000000000.journal.xz"
+        budget = self.write("budget.journal", lzma.decompress(stored.read_bytes()))
+        self.assertIn("--set", self.run_replay(budget, "--set", "itl=9", code=2).stderr)
 
 
 class NoAnswer(Case):

@@ -47,7 +47,6 @@ bool is_step_line(std::string_view line) {
 InputKind kind_of(std::string_view head) {
     if (wire::looks_like_journal(head)) return InputKind::journal;
     const std::string text = text_of(head);
-    if (text.find("planner-core-scenario/1") != std::string::npos) return InputKind::core_scenario;
     if (text.find(wire::fpm_trace_schema) != std::string::npos) return InputKind::trace;
     for (std::size_t from = 0; from < text.size();) {
         const std::size_t to = std::min(text.find('\n', from), text.size());

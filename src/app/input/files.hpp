@@ -24,10 +24,9 @@ inline constexpr std::string_view standard_input = "-";
 std::vector<std::string> expand_paths(const std::vector<std::string>& given);
 
 enum class InputKind : std::uint8_t {
-    journal,        // segments, by their magic
-    trace,          // FPM traces, also anything that is nothing else
-    steps,          // step protocol and scenario files
-    core_scenario,  // planner-core-scenario/1
+    journal,  // segments, by their magic
+    trace,    // FPM traces, also anything that is nothing else
+    steps,    // step protocol and scenario files
 };
 
 struct CloseFile {

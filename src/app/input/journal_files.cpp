@@ -17,8 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string foreign(const std::string& path, InputKind kind) {
-    if (kind == InputKind::core_scenario) return path + ": not a journal";
+std::string foreign(const std::string& path) {
     return path +
            ": not a journal; if it is an FPM trace or a step-protocol file, replay it first: dynaplan "
            "replay " +
@@ -82,7 +81,7 @@ Result<std::vector<JournalSegment>> find_journal(const std::vector<std::string>&
     for (JournalSegment& segment : segments) {
         const auto input = InputFile::open(segment.path);
         if (!input) return tl::unexpected{input.error()};
-        if (input->kind() != InputKind::journal) return failure(foreign(segment.path, input->kind()));
+        if (input->kind() != InputKind::journal) return failure(foreign(segment.path));
         const auto reader = wire::JournalReader::open(input->head());
         if (!reader) return failure(segment.path + ": " + reader.error().message);
         segment.number = reader->header().segment;

@@ -1,5 +1,5 @@
 replay_units = custom_target(command: unify, output: units.format('replay').split(),
-  input: files('budget_player.cpp', 'core_scenario.cpp', 'decision_differences.cpp', 'journal_player.cpp',
+  input: files('budget_player.cpp', 'decision_differences.cpp', 'journal_player.cpp',
     'recording.cpp', 'refusals.cpp',
     'run_report.cpp', 'scenario_expect.cpp', 'scenario_player.cpp', 'session.cpp', 'shadow_run.cpp', 'sizing_run.cpp',
     'spool.cpp', 'step_filter.cpp', 'timeline.cpp', 'trace_feed.cpp', 'trace_roles.cpp', 'verdict.cpp'))

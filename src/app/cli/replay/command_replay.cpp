@@ -69,15 +69,14 @@ bool has_kind(const ReplayJob& job, InputKind kind) {
 // Empty when the kinds can be replayed together.
 std::string check_kinds(const ReplayJob& job) {
     const bool journal = has_kind(job, InputKind::journal);
-    const bool core = has_kind(job, InputKind::core_scenario);
     const bool lines = has_kind(job, InputKind::trace) || has_kind(job, InputKind::steps);
-    if (int{journal} + int{core} + int{lines} <= 1) return {};
+    if (!journal || !lines) return {};
     std::string kinds;
     for (const InputFile& f : job.inputs) {
-        constexpr std::array names{"a journal", "a trace", "a step-protocol file", "a core scenario"};
+        constexpr std::array names{"a journal", "a trace", "a step-protocol file"};
         kinds += (kinds.empty() ? "" : ", ") + f.path() + " is " + names[static_cast<std::size_t>(f.kind())];
     }
-    return "journals, core scenarios and traces cannot be replayed together: " + kinds;
+    return "journals and traces cannot be replayed together: " + kinds;
 }
 
 // What a report is made of, where no journal is asked for.
@@ -89,12 +88,6 @@ bool is_new_run(const ReplayJob& job) { return job.options.with_policy || job.op
 // Empty when a run of these inputs can be kept. Told before the file is created: an empty one would be left.
 std::string check_journal(const ReplayJob& job) {
     if (!job.options.journal) return {};
-    const bool for_report = job.options.report && *job.options.journal == journal_for(*job.options.report);
-    if (has_kind(job, InputKind::core_scenario)) {
-        return (for_report ? "--report " + *job.options.report : "--journal " + *job.options.journal) +
-               ": not supported for a core scenario, which has no events; use --effects to save the "
-               "decisions";
-    }
     if (has_kind(job, InputKind::journal) && !is_new_run(job)) {
         return "--journal " + *job.options.journal +
                ": verifying a journal does not write a new one; copy the file, or replay it with another "
@@ -113,10 +106,9 @@ std::string check_options(const ReplayJob& job) {
     if (job.allowed.any() && !can_be_sized(job))
         return "--max-replicas needs an FPM trace or the journal of a model; for a step-protocol file, first "
                "write a journal with --journal";
-    if (job.options.with_policy && (has_kind(job, InputKind::core_scenario) || is_budget_journal(job)))
-        return "a core scenario and the journal of a shared budget replay only with their own settings; "
-               "remove "
-               "--set, --config and the like";
+    if (job.options.with_policy && is_budget_journal(job))
+        return "the journal of a shared budget replays only with its own settings; remove --set, --config "
+               "and the like";
     return {};
 }
 
@@ -138,9 +130,6 @@ void run_kind(ReplayJob& job, JournalOut& journal) {
         } else {
             replay_journals(job);
         }
-    } else if (has_kind(job, InputKind::core_scenario)) {
-        job.kind = "core scenario";
-        replay_core_scenarios(job);
     } else if (has_kind(job, InputKind::trace)) {
         job.kind = "trace";
         replay_traces(job, journal);

@@ -123,7 +123,6 @@ void replay_traces(ReplayJob&, JournalOut&);
 void replay_journals(ReplayJob&);
 void replay_journals_with_policy(ReplayJob&, JournalOut&);
 void replay_steps(ReplayJob&, JournalOut&);
-void replay_core_scenarios(ReplayJob&);
 
 std::string fleet_text(Mode, const replay::DecidedFleet&);
 std::string render_text(const ReplayJob&);

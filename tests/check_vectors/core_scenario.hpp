@@ -1,6 +1,6 @@
 // Core scenario files (planner-core-scenario/1, tests/vectors/core/README.md): a configuration and the inputs
-// of every tick in, and what the reference's own rules answered. The one reader of them: `dynaplan replay`,
-// the golden check and the benchmark drive plan::Rules from it.
+// of every tick in, and what the reference's own rules answered. The golden check and the benchmark drive
+// plan::Rules from it.
 //
 // Engines get dense indices in the order in which the file first names them. Members that are not known are
 // left to whoever compares the file as a whole. Everything is checked where it stands: an Error is one line
@@ -22,7 +22,7 @@
 #include "core/tick.hpp"
 #include "plan/classic/rules.hpp"
 
-namespace dynaplan::replay {
+namespace dynaplan::check_vectors {
 
 inline constexpr std::string_view core_scenario_schema = "planner-core-scenario/1";
 
@@ -71,4 +71,4 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace dynaplan::replay
+}  // namespace dynaplan::check_vectors

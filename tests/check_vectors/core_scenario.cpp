@@ -1,4 +1,4 @@
-#include "replay/core_scenario.hpp"
+#include "check_vectors/core_scenario.hpp"
 
 #include <map>
 #include <string>
@@ -6,11 +6,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "check_vectors/json_at.hpp"
 #include "core/fields/config_field.hpp"
 #include "core/printable.hpp"
-#include "replay/json_at.hpp"
 
-namespace dynaplan::replay {
+namespace dynaplan::check_vectors {
 
 namespace {
 
@@ -281,4 +281,4 @@ std::int64_t CoreScenario::engines(Role role) const {
 
 std::int64_t CoreScenario::observations() const { return impl_->observations; }
 
-}  // namespace dynaplan::replay
+}  // namespace dynaplan::check_vectors

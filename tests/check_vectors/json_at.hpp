@@ -14,7 +14,7 @@
 
 #include "core/field_value.hpp"
 
-namespace dynaplan::replay {
+namespace dynaplan::check_vectors {
 
 // What is wrong, with its place; never leaves the .cpp file that reads.
 class Malformed : public std::runtime_error {
@@ -134,4 +134,4 @@ private:
     const nlohmann::json* value_;
 };
 
-}  // namespace dynaplan::replay
+}  // namespace dynaplan::check_vectors

@@ -1,4 +1,4 @@
-#include "replay/core_scenario.hpp"
+#include "check_vectors/core_scenario.hpp"
 
 #include <doctest/doctest.h>
 
@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-namespace dynaplan::replay::core_scenario_test {
+namespace dynaplan::check_vectors::core_scenario_test {
 namespace {
 
 // A file with everything that one can hold, on one tick; the tests below change one text in it.
@@ -227,4 +227,4 @@ TEST_CASE("core scenario: bytes that are no JSON, cut or nested without end are 
 }
 
 }  // namespace
-}  // namespace dynaplan::replay::core_scenario_test
+}  // namespace dynaplan::check_vectors::core_scenario_test
