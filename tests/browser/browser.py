@@ -16,8 +16,9 @@ import tempfile
 from collections.abc import Callable
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("support", "lint")]
 
+import case_runner  # noqa: E402
 from waiting import until  # noqa: E402
 
 NAMES = ("chromium", "chromium-browser", "google-chrome")
@@ -27,6 +28,14 @@ LAUNCH = "import os, sys; os.dup2(int(sys.argv[1]), 3); os.dup2(int(sys.argv[2])
 
 def find_browser() -> str | None:
     return next((path for name in NAMES if (path := shutil.which(name))), None)
+
+
+def run_with_browser() -> None:
+    """Runs the cases of the main module. Without a browser they are skipped, or fail in CI."""
+    if not find_browser():
+        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
+        sys.exit(1 if os.environ.get("CI") == "true" else 77)
+    case_runner.run()
 
 
 class PageLeft(AssertionError):

@@ -7,7 +7,6 @@ usage: dashboard_test.py DYNAPLAN LIVE_LOAD PICTURES      pictures of the page a
 
 import http.server
 import json
-import os
 import pathlib
 import sys
 import tempfile
@@ -16,8 +15,7 @@ import unittest
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "live", "support")]
 
-import case_runner  # noqa: E402
-from browser import NAMES, Browser, find_browser  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
 from fake_vllm import FakeVllm  # noqa: E402
 from processes import Engines, Planner, live_planner, until  # noqa: E402
 
@@ -208,7 +206,4 @@ class Dashboard(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

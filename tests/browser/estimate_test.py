@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """The page of `estimate`, from a real Prometheus. Usage: estimate_test.py DYNAPLAN PICTURES"""
 
-import os
 import pathlib
 import shutil
 import subprocess
@@ -11,8 +10,7 @@ import unittest
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "program")]
 
-import case_runner  # noqa: E402
-from browser import NAMES, Browser, find_browser  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
 from estimate_fleets import Model, add_model, daily  # noqa: E402
 from history_fleets import Backfill  # noqa: E402
 
@@ -49,7 +47,4 @@ class EstimatePage(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

@@ -3,7 +3,6 @@
 Usage: first_screen_test.py DYNAPLAN MAKE_RECORDING PICTURES"""
 
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -12,9 +11,8 @@ import unittest
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "support")]
 
-import case_runner  # noqa: E402
 import ledger_records  # noqa: E402
-from browser import NAMES, Browser, find_browser  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
 from fake_models import QUICK, Models  # noqa: E402
 from planner import Planner  # noqa: E402
 from fake_vllm import FakeVllm  # noqa: E402
@@ -207,7 +205,4 @@ class Dashboard(PageCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

@@ -2,7 +2,6 @@
 """The stored history on the dashboard and in a report. Usage: history_test.py DYNAPLAN PICTURES"""
 
 import math
-import os
 import pathlib
 import subprocess
 import sys
@@ -13,9 +12,8 @@ import unittest.mock
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "support")]
 
-import case_runner  # noqa: E402
 import ledger_records  # noqa: E402
-from browser import NAMES, Browser, find_browser  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
 from fake_models import QUICK, Models  # noqa: E402
 from fake_vllm import FakeVllm  # noqa: E402
 from live_programs import until  # noqa: E402
@@ -148,7 +146,4 @@ class History(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
 """The overview's picture of the nodes, and their costs. Usage: nodes_test.py DYNAPLAN PICTURES"""
 
-import os
 import pathlib
 import random
 import sys
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "program")]
 
-from browser import NAMES, Browser, find_browser  # noqa: E402
-from models_case import ModelsCase, case_runner  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
+from models_case import ModelsCase  # noqa: E402
 
 PICTURES = pathlib.Path(sys.argv.pop(1))
 SETTINGS = {"scale_down_window_s": 2, "scale_down_rate": 100, "kubernetes.whole_nodes": True, "gpu_price": 2.5}
@@ -101,7 +100,4 @@ class Nodes(ModelsCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

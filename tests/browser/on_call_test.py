@@ -3,7 +3,6 @@
 
 import datetime
 import json
-import os
 import pathlib
 import signal
 import subprocess
@@ -12,8 +11,8 @@ import time
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "program")]
 
-from browser import NAMES, Browser, find_browser  # noqa: E402
-from models_case import DYNAPLAN, TESTS, ModelsCase, case_runner, entry_of  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
+from models_case import DYNAPLAN, TESTS, ModelsCase, entry_of  # noqa: E402
 
 import ledger_records  # noqa: E402
 from fake_models import QUICK, Models  # noqa: E402
@@ -270,7 +269,4 @@ class OnCall(ModelsCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

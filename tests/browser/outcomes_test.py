@@ -4,7 +4,6 @@ Usage: outcomes_test.py DYNAPLAN PICTURES"""
 
 import http.server
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -16,8 +15,7 @@ from typing import Iterator
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "live", "support")]
 
-import case_runner  # noqa: E402
-from browser import NAMES, Browser, find_browser  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
 from fake_vllm import FakeVllm  # noqa: E402
 from processes import Planner, live_planner  # noqa: E402
 
@@ -211,7 +209,4 @@ class Outcomes(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

@@ -2,7 +2,6 @@
 """The page of all models, and the table of costs. Usage: overview_test.py DYNAPLAN PICTURES"""
 
 import datetime
-import os
 import itertools
 import json
 import pathlib
@@ -13,9 +12,8 @@ import unittest
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "support")]
 
-import case_runner  # noqa: E402
 import ledger_records  # noqa: E402
-from browser import NAMES, Browser, find_browser  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
 from fake_models import QUICK, Models  # noqa: E402
 
 DYNAPLAN, PICTURES = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2])
@@ -152,7 +150,4 @@ class Overview(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

@@ -5,7 +5,6 @@ usage: report_test.py DYNAPLAN MAKE_JOURNAL MAKE_RECORDING PICTURES      picture
 """
 
 import json
-import os
 import pathlib
 import re
 import subprocess
@@ -15,8 +14,7 @@ import unittest
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint")]
 
-import case_runner  # noqa: E402
-from browser import NAMES, Browser, find_browser  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
 
 DYNAPLAN, MAKE_JOURNAL, MAKE_RECORDING, PICTURES = *sys.argv[1:4], pathlib.Path(sys.argv[4])
 sys.argv = sys.argv[:1]
@@ -270,7 +268,4 @@ class OtherCommands(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """The dashboard's card for choosing targets. Usage: targets_test.py DYNAPLAN PICTURES"""
 
-import os
 import pathlib
 import sys
 import tempfile
@@ -9,8 +8,7 @@ import unittest
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("browser", "lint", "support")]
 
-import case_runner  # noqa: E402
-from browser import NAMES, Browser, find_browser  # noqa: E402
+from browser import Browser, run_with_browser  # noqa: E402
 from fake_models import QUICK, Models  # noqa: E402
 
 DYNAPLAN, PICTURES = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2])
@@ -55,7 +53,4 @@ class Targets(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not find_browser():
-        print(f"no browser is installed, none of {', '.join(NAMES)}: run ./tools/setup")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
-    case_runner.run()
+    run_with_browser()
