@@ -8,6 +8,7 @@ import pathlib
 import shutil
 import socket
 import struct
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -20,7 +21,7 @@ import foreign  # noqa: E402
 foreign.need_modules("msgpack", "zmq")
 
 import manual  # noqa: E402
-from base_rig.installation import require_programs  # noqa: E402
+from base_rig.installation import Unavailable, require_programs  # noqa: E402
 from base_rig.probe import call, get  # noqa: E402
 from base_rig.processes import Processes  # noqa: E402
 from fpm_engine import LIGHT, OVERLOAD  # noqa: E402
@@ -63,6 +64,12 @@ FpmEngine("tcp://127.0.0.1:" + os.environ["DYN_FORWARDPASS_METRIC_PORT"], os.env
           lambda: json.loads(load.read_text()))
 threading.Event().wait()
 """
+
+
+def install_slurm() -> None:
+    if subprocess.run([ROOT / "tools/setup", "--for", "slurm"], check=False).returncode:
+        raise Unavailable("tools/setup --for slurm failed; see its message above")
+    require_programs("slurmctld", "slurmd", "sbatch")
 
 
 def add_loopback_address() -> None:
@@ -142,4 +149,4 @@ class SlurmExample(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    run_isolated_tests(lambda: require_programs("slurmctld", "slurmd", "sbatch"))
+    run_isolated_tests(install_slurm)
