@@ -7,7 +7,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
-sys.path.insert(0, str(ROOT / "tools/test_runner"))
+sys.path[:0] = [str(ROOT / "tools/test_runner"), str(ROOT / "tools/meson_support")]
 
 import case_runner  # noqa: E402
 import unity  # noqa: E402
