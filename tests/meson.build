@@ -116,6 +116,8 @@ readme_ledgers = executable('readme_ledgers', 'tools/readme_ledgers.cpp', includ
 backtest_bench = executable('backtest_bench', 'bench/backtest_bench.cpp', dependencies: [backtest_dep, sim_dep, fmt_dep], build_by_default: false)
 predictor_bench = executable('predictor_bench', 'bench/predictor_bench.cpp', include_directories: include_directories('.'),
   dependencies: [unattended_dep, fmt_dep], build_by_default: false)
+scaling_day = executable('scaling_day', 'tools/scaling_day.cpp', include_directories: include_directories('.'),
+  dependencies: [unattended_dep, fmt_dep], build_by_default: false)
 estimate_fleet = executable('estimate_fleet', 'bench/estimate/fleet.cpp', include_directories: include_directories('.'),
   dependencies: [trial_dep, engines_dep, cli_dep, fmt_dep], build_by_default: false)
 subdir('integration')
@@ -167,4 +169,5 @@ foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table, bare_drain, bare_reader,
-  live_fleet, backtest_table, backtest_bench, batch_table, node_table, node_plan_bench, predictor_bench, earlier_fleet_table, estimate_fleet, readme_ledgers)
+  live_fleet, backtest_table, backtest_bench, batch_table, node_table, node_plan_bench, predictor_bench, earlier_fleet_table, estimate_fleet, readme_ledgers,
+  scaling_day)
