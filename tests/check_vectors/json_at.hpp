@@ -23,7 +23,7 @@ public:
 };
 
 // Containers are not written out: they may be large, or nested without end.
-inline std::string shown(const nlohmann::json& v) {
+inline std::string brief(const nlohmann::json& v) {
     constexpr std::size_t most = 60;
     if (v.is_object()) return "an object";
     if (v.is_array()) return "a list";
@@ -109,7 +109,7 @@ public:
 
     [[noreturn]] void fail(const std::string& what) const { throw Malformed{path() + ": " + what}; }
     [[noreturn]] void wrong(const char* wanted) const {
-        fail("must be " + std::string{wanted} + ", not " + shown(*value_));
+        fail("must be " + std::string{wanted} + ", not " + brief(*value_));
     }
 
 private:
