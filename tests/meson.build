@@ -24,7 +24,7 @@ test_dep = optimized_test_dep
 check_vectors_src = files('check_vectors/check_arima.cpp', 'check_vectors/check_core.cpp', 'check_vectors/check_dgd.cpp', 'check_vectors/check_discovery.cpp', 'check_vectors/check_event.cpp',
   'check_vectors/check_event_plane.cpp', 'check_vectors/check_global_planner.cpp', 'check_vectors/check_fpm_wire.cpp', 'check_vectors/check_schemas.cpp',
   'check_vectors/check_models.cpp', 'check_vectors/check_predictor.cpp', 'check_vectors/check_prophet.cpp', 'check_vectors/check_virtual.cpp',
-  'check_vectors/check_worker_metadata.cpp', 'check_vectors/compare.cpp', 'check_vectors/etcd_in_memory.cpp',
+  'check_vectors/check_worker_metadata.cpp', 'check_vectors/compare.cpp', 'check_vectors/core_scenario.cpp', 'check_vectors/etcd_in_memory.cpp',
   'check_vectors/etcd_keys_store.cpp', 'check_vectors/fpm_json.cpp', 'check_vectors/model_json.cpp', 'check_vectors/observation.cpp',
   'check_vectors/report.cpp', 'check_vectors/run.cpp', 'check_vectors/virtual_scenario.cpp')
 # connector: what is in etcd's keys, and how a decision is written there.
@@ -42,7 +42,7 @@ foreach kind : ['core', 'models', 'event-plane', 'predictors']
 endforeach
 check_vectors_test_units = custom_target(command: unify, output: units.format('check_vectors_test').split(),
   input: files('check_vectors/check_arima_test.cpp', 'check_vectors/check_global_planner_test.cpp',
-    'check_vectors/check_vectors_test.cpp', 'check_vectors/check_virtual_test.cpp'))
+    'check_vectors/check_vectors_test.cpp', 'check_vectors/check_virtual_test.cpp', 'check_vectors/core_scenario_test.cpp'))
 test('check_vectors', executable('check_vectors_test', check_vectors_test_units,
   link_with: check_vectors_lib,
   include_directories: include_directories('.'), dependencies: check_vectors_deps + [test_dep]), suite: 'unit')
@@ -76,7 +76,7 @@ foreach name : ['pool_decisions_test', 'review_program_test',
   test(name, find_program('python3'), suite: 'program', timeout: 300, depends: [dynaplan, make_recording],
     args: [files('program/' + name + '.py'), dynaplan, make_recording, meson.project_source_root()])
 endforeach
-# The life of a model, on a stand-in for a cluster. tools/configured_tests.py selects these by name for the sanitizers.
+# The life of a model, on a stand-in for a cluster. tools/test_runner/configured_tests.py selects these by name for the sanitizers.
 models_env = get_option('b_sanitize') == 'none' ? {} : {'DYNAPLAN_CASES_AT_ONCE': '2', 'DYNAPLAN_TEST_WAIT_S': '300'}
 foreach name : ['budget_answers_test', 'models_failures_test', 'models_file_test', 'models_kinds_test', 'models_conditions_test',
     'models_costs_test', 'models_labels_test', 'models_limits_test', 'models_seeded_test',
@@ -115,6 +115,8 @@ readme_ledgers = executable('readme_ledgers', 'tools/readme_ledgers.cpp', includ
   link_with: score_lib, dependencies: [score_deps, estimate_dep], build_by_default: false)
 backtest_bench = executable('backtest_bench', 'bench/backtest_bench.cpp', dependencies: [backtest_dep, sim_dep, fmt_dep], build_by_default: false)
 predictor_bench = executable('predictor_bench', 'bench/predictor_bench.cpp', include_directories: include_directories('.'),
+  dependencies: [unattended_dep, fmt_dep], build_by_default: false)
+scaling_day = executable('scaling_day', 'tools/scaling_day.cpp', include_directories: include_directories('.'),
   dependencies: [unattended_dep, fmt_dep], build_by_default: false)
 estimate_fleet = executable('estimate_fleet', 'bench/estimate/fleet.cpp', include_directories: include_directories('.'),
   dependencies: [trial_dep, engines_dep, cli_dep, fmt_dep], build_by_default: false)
@@ -167,4 +169,5 @@ foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table, bare_drain, bare_reader,
-  live_fleet, backtest_table, backtest_bench, batch_table, node_table, node_plan_bench, predictor_bench, earlier_fleet_table, estimate_fleet, readme_ledgers)
+  live_fleet, backtest_table, backtest_bench, batch_table, node_table, node_plan_bench, predictor_bench, earlier_fleet_table, estimate_fleet, readme_ledgers,
+  scaling_day)

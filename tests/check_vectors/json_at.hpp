@@ -14,7 +14,7 @@
 
 #include "core/field_value.hpp"
 
-namespace dynaplan::replay {
+namespace dynaplan::check_vectors {
 
 // What is wrong, with its place; never leaves the .cpp file that reads.
 class Malformed : public std::runtime_error {
@@ -23,7 +23,7 @@ public:
 };
 
 // Containers are not written out: they may be large, or nested without end.
-inline std::string shown(const nlohmann::json& v) {
+inline std::string brief(const nlohmann::json& v) {
     constexpr std::size_t most = 60;
     if (v.is_object()) return "an object";
     if (v.is_array()) return "a list";
@@ -109,7 +109,7 @@ public:
 
     [[noreturn]] void fail(const std::string& what) const { throw Malformed{path() + ": " + what}; }
     [[noreturn]] void wrong(const char* wanted) const {
-        fail("must be " + std::string{wanted} + ", not " + shown(*value_));
+        fail("must be " + std::string{wanted} + ", not " + brief(*value_));
     }
 
 private:
@@ -134,4 +134,4 @@ private:
     const nlohmann::json* value_;
 };
 
-}  // namespace dynaplan::replay
+}  // namespace dynaplan::check_vectors
