@@ -32,6 +32,7 @@ struct Options {
     std::uint64_t seeds = 0;  // 0: each load's own
     std::size_t jobs = 1;
     bool list = false;
+    bool rules = false;
     bool identities = false;
     bool hpa = false;
     double timeline_s = 0.0;
@@ -167,6 +168,7 @@ void add_options(CLI::App& app, Options& options) {
     mode.add_option("--without", options.without, "Leave out these rules")
         ->check(CLI::IsMember(std::vector<std::string>{rule_names.begin(), rule_names.end()}));
     mode.add_flag("--list", options.list, "Print each class, and whether it can run");
+    mode.add_flag("--rules", options.rules, "Print each rule that can be left out");
     mode.add_flag(
         "--identities", options.identities,
         "Print each load's digest, how it is judged, its seeds, whether checks run it, and its alternatives");
@@ -188,6 +190,8 @@ int main(int argc, char** argv) try {
     if (options.list) {
         for (const LoadClass& group : load_classes())
             fmt::print("{}\t{}\n", group.name, is_available(group) ? "available" : "no data");
+    } else if (options.rules) {
+        fmt::print("{}\n", fmt::join(rule_names, "\n"));
     } else if (const std::vector<Chosen> chosen = choose(options); options.timeline_s > 0.0) {
         print_timelines(chosen, options.timeline_s);
     } else {

@@ -62,6 +62,17 @@ class Command(unittest.TestCase):
         self.assertRegex(self.first_files[PAGE], rf"(?s)^Before\n.*\| `{QUICK}` \| \d+\.\d/\d+\.\d \|.*After\n$")
         self.expect(self.folder.score("--check"), 0, "No run has changed.\n2 passed, 0 failed\n")
 
+    def test_the_worth_of_a_rule_is_stored_and_shown(self):
+        page = self.folder.path / PAGE
+        page.write_text(page.read_text() + "<!-- tools/score --worth -->\n<!-- end -->\n")
+        self.expect(self.folder.score("--worth", "headroom", "loss_cover"), 0, f"loss_cover\t{QUICK}\t0.0\t0.0\t0\n")
+        self.assertRegex(page.read_text(), rf"`headroom` \| `{QUICK}` \| -\d+\.\d\d \| -\d+\.\d% \| yes")
+        self.assertRegex(page.read_text(), r"`loss_cover` .* in none of 1 classes")
+        self.expect(self.folder.score("--check"), 1, "and the policy differ in the rule")
+        self.expect(self.folder.score("--worth", "luck"), 2, "There is no rule luck")
+        (self.folder.path / "tests/score/rules.tsv").write_text("rule\nheadroom\t1\n")
+        self.expect(self.folder.score("--check"), 2, "rules.tsv:2: this is not the line of a rule")
+
     def test_other_results_fail_the_check_and_are_replaced_without_tuning_again(self):
         self.folder.edit(RESULTS, lambda run: run._replace(figures=run.figures._replace(attainment=run.figures.attainment - 1)))
         self.expect(self.folder.score("--check"), 1, f"does not have the results of class {QUICK}", "does not show the stored results",

@@ -3,18 +3,20 @@
 The results are in tests/score/scoreboard.tsv, those of the baselines in tests/score/baselines.tsv, and their summary in
 docs/benchmarks/scoreboard.md. A baseline is computed only when its load has changed. Differences are paired by load and seed,
 and have their standard error. Classes that need the public data sets (DYNAPLAN_DATA) are skipped without them.
---check runs only some tenants of the class second-week, and of those with batch work."""
+--check runs only some tenants of the class second-week, and of those with batch work.
+--worth leaves out one rule at a time, class by class until the rule pays, and stores that in tests/score/rules.tsv."""
 
 import argparse
 import re
 import sys
 from pathlib import Path
 
-from . import report, table
+from . import report, table, worth
 from .runner import ROOT, Load, Runner, build, git
 from .table import Run, ScoreError
 
 RESULTS, BASELINES, PAGE = "tests/score/scoreboard.tsv", "tests/score/baselines.tsv", "docs/benchmarks/scoreboard.md"
+RULES = "tests/score/rules.tsv"
 SECOND_WEEK = "second-week"
 REMEDY = "Restore the file with git, or remove it and run tools/score."
 
@@ -43,12 +45,17 @@ class Scoreboard:
     def stored(self, name: str) -> list[Run]:
         return table.read(self.root / name, REMEDY)
 
+    def stored_worth(self) -> list[worth.Worth]:
+        return worth.read(self.root / RULES) if (self.root / RULES).exists() else []
+
     def is_kept(self, run: Run) -> bool:
         """Whether a stored run is of a class that exists, and that does not run now."""
         return run.group in self.order and run.group not in self.classes
 
     def page(self, runs: list[Run], baselines: list[Run]) -> str:
         text = with_section((self.root / PAGE).read_text(), "tools/score", report.summary(runs, baselines, self.order))
+        if rows := self.stored_worth():
+            text = with_section(text, "tools/score --worth", worth.summary(rows))
         week = [run for run in runs if run.group == SECOND_WEEK]
         return with_section(text, f"tools/score {SECOND_WEEK}", report.alternatives(week, baselines)) if week else text
 
@@ -80,6 +87,24 @@ class Scoreboard:
         print(f"Without {', '.join(rules)}, against {RESULTS}:")
         print(report.differences(self.runner.run(self.loads, "--without", *rules), before, self.order), end="")
 
+    def update_worth(self, wanted: list[str]) -> None:
+        """Each rule begins with the class that lost most without it, so that a rule which still pays needs only one."""
+        rules, stored = self.runner.rules(), self.stored(RESULTS)
+        if unknown := [name for name in wanted if name not in rules]:
+            raise ScoreError(f"There is no rule {unknown[0]}. The rules are {', '.join(rules)}.")
+        for rule in wanted or rules:
+            earlier = {row.group: row.share_of_bar for row in self.stored_worth() if row.rule == rule}
+            rows: list[worth.Worth] = []
+            for name in sorted(self.classes, key=lambda name: -earlier.get(name, 0)):
+                runs = self.runner.run([load for load in self.loads if load.group == name], "--without", rule)
+                rows.append(worth.measure(rule, name, runs, stored))
+                print(worth.text_of(rows[-1:]).partition("\n")[2], end="", flush=True)
+                if rows[-1].pays:
+                    break
+            rows += [row for row in self.stored_worth() if row.rule in rules and (row.rule != rule or row.group not in self.classes)]
+            (self.root / RULES).write_text(worth.text_of(rows))
+            (self.root / PAGE).write_text(self.page(stored, self.stored(BASELINES)))
+
     def compare_with_commit(self, commit: str) -> None:
         stored = [run for run in self.stored(RESULTS) if run.group in self.classes]
         if not git("ls-tree", commit, RESULTS):
@@ -100,6 +125,8 @@ class Scoreboard:
         if self.page(stored, self.stored(BASELINES)) != (self.root / PAGE).read_text():
             failed.append(f"{PAGE} does not show the stored results; run tools/score")
         passed = len(self.classes) + 1 - len(failed)
+        if (rows := self.stored_worth()) and (other := {row.rule for row in rows} ^ set(self.runner.rules())):
+            failed.append(f"{RULES} and the policy differ in the rule {min(other)}; run tools/score --worth")
         failed += self.runner.violations
         print("".join(f"failed: {line}\n" for line in failed), end="")
         print(f"{passed} passed, {len(failed)} failed" + (f", {len(self.skipped)} skipped" if self.skipped else ""))
@@ -112,6 +139,7 @@ def main() -> int:
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--check", action="store_true", help="store nothing, and fail unless the stored results are those of the source")
     mode.add_argument("--without", nargs="+", action="extend", metavar="RULE", help="store nothing, and print what these rules change")
+    mode.add_argument("--worth", nargs="*", metavar="RULE", help="store what these rules are worth, or all")
     mode.add_argument("--against", metavar="COMMIT", help="compare the stored results with those of a commit")
     parser.add_argument("--program", type=Path, help="use this score_runs instead of building it")
     parser.add_argument("--root", type=Path, default=ROOT, help="the folder below which the results and the page are")
@@ -122,6 +150,8 @@ def main() -> int:
             return 0 if board.check() else 1
         if options.without:
             board.compare_without(options.without)
+        elif options.worth is not None:
+            board.update_worth(options.worth)
         elif options.against:
             board.compare_with_commit(options.against)
         else:

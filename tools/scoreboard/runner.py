@@ -68,6 +68,9 @@ class Runner:
         """Whether each class can run."""
         return {name: state == "available" for name, state in self.lines("--list")}
 
+    def rules(self) -> list[str]:
+        return [name for name, in self.lines("--rules")]
+
     def loads(self, classes: list[str]) -> list[Load]:
         lines = self.lines("--identities", "--class", *classes) if classes else []
         return [Load(group, name, digest, kind == "hpa", [int(seed) for seed in seeds.split(",")], checked == "checked",
