@@ -35,7 +35,7 @@ class Troubleshooting(unittest.TestCase):
 
     def test_each_reason_that_can_prevent_a_scale_down_has_a_remedy(self) -> None:
         remedies = " ".join(re.findall(r"^\| (`.+`) \| .+ \| .+\. \|$", PAGE.split("## Other reasons")[0], re.M))
-        sources = ("pipeline/decide/stabilize", "pipeline/decide/hold", "pipeline/decide/limit", "fleet/guard")
+        sources = ("pipeline/limits/stabilize", "pipeline/limits/hold", "pipeline/limits/limit", "fleet/guard")
         code = "".join((ROOT / f"src/pure/plan/{name}.cpp").read_text() for name in sources)
         reasons = set(re.findall(r"Reason::(\w+)", code)) - {"scale", "scale_down", "budget_capped"}
         self.assertGreater(len(reasons), 10)

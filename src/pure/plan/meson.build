@@ -11,30 +11,29 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/budget.cpp', 'classic/replica_need.cpp', 'classic/signal.cpp', 'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
-plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_forgetting.cpp',
-  'pipeline/pipeline_last_load.cpp', 'pipeline/pipeline_nodes.cpp',
-  'pipeline/pipeline_allocation.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_safety.cpp', 'pipeline/pipeline_state.cpp')
+plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_allocation.cpp', 'pipeline/pipeline_batch.cpp',
+  'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_forgetting.cpp', 'pipeline/pipeline_last_load.cpp',
+  'pipeline/pipeline_nodes.cpp', 'pipeline/pipeline_safety.cpp', 'pipeline/pipeline_state.cpp', 'pipeline/pipeline_survey.cpp',
+  'pipeline/tune.cpp')
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
-  'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp',
-  'pipeline/measure/meter_latency.cpp', 'pipeline/measure/meter_pools.cpp', 'pipeline/measure/pool_speeds.cpp',
-  'pipeline/measure/recent_values.cpp', 'pipeline/measure/meter_survey.cpp', 'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
-plan_sources += files('pipeline/demand/demand.cpp', 'pipeline/demand/headroom.cpp',
-  'pipeline/demand/forecast_error.cpp',
+  'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp', 'pipeline/measure/meter_latency.cpp',
+  'pipeline/measure/meter_pools.cpp', 'pipeline/measure/meter_survey.cpp', 'pipeline/measure/pool_speeds.cpp',
+  'pipeline/measure/recent_values.cpp', 'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
+plan_sources += files('pipeline/demand/demand.cpp', 'pipeline/demand/forecast_error.cpp', 'pipeline/demand/headroom.cpp',
   'pipeline/demand/last_load.cpp', 'pipeline/demand/traffic.cpp')
-plan_sources += files('pipeline/decide/baselines.cpp', 'pipeline/decide/capacity.cpp', 'pipeline/decide/loss_budget.cpp',
-  'pipeline/decide/growth_check.cpp', 'pipeline/decide/growth_limits.cpp',
-  'pipeline/decide/growth_order.cpp', 'pipeline/decide/growth_close.cpp', 'pipeline/decide/unheard_step.cpp', 'pipeline/decide/verdict.cpp',
-  'pipeline/decide/hold.cpp', 'pipeline/decide/limit.cpp', 'pipeline/decide/mix.cpp', 'pipeline/decide/mix_order.cpp',
-  'pipeline/decide/mix_search.cpp', 'pipeline/decide/pool_limits.cpp', 'pipeline/decide/pool_record.cpp', 'pipeline/decide/loss_reserve.cpp', 'pipeline/decide/prefix_cache.cpp',
-  'pipeline/decide/allocation.cpp', 'pipeline/decide/safety.cpp', 'pipeline/decide/spare.cpp',
-  'pipeline/decide/stabilize.cpp', 'pipeline/decide/tune.cpp')
-plan_sources += files('pipeline/pipeline_batch.cpp', 'pipeline/batch/batch_stage.cpp', 'pipeline/batch/deadline.cpp',
-  'pipeline/batch/dispatcher.cpp', 'pipeline/batch/leases.cpp', 'pipeline/batch/price.cpp', 'pipeline/batch/quiet_hours.cpp', 'pipeline/batch/report_check.cpp',
-  'pipeline/batch/room.cpp',
-  'pipeline/batch/suspects.cpp', 'pipeline/batch/work_split.cpp')
+plan_sources += files('pipeline/trials/baselines.cpp', 'pipeline/trials/growth_check.cpp', 'pipeline/trials/growth_close.cpp',
+  'pipeline/trials/growth_limits.cpp', 'pipeline/trials/growth_order.cpp', 'pipeline/trials/verdict.cpp')
+plan_sources += files('pipeline/pools/mix.cpp', 'pipeline/pools/mix_order.cpp', 'pipeline/pools/mix_search.cpp',
+  'pipeline/pools/pool_limits.cpp', 'pipeline/pools/pool_record.cpp')
+plan_sources += files('pipeline/reserves/loss_budget.cpp', 'pipeline/reserves/loss_reserve.cpp', 'pipeline/reserves/prefix_cache.cpp')
+plan_sources += files('pipeline/facts/capacity.cpp', 'pipeline/facts/unheard_step.cpp')
 plan_sources += files('pipeline/claims/claim.cpp', 'pipeline/claims/load.cpp', 'pipeline/claims/schedule.cpp')
-plan_sources += files('pipeline/explain/outcome.cpp', 'pipeline/explain/pool_outcome.cpp', 'pipeline/explain/target_options.cpp',
-  'pipeline/pipeline_survey.cpp')
+plan_sources += files('pipeline/limits/allocation.cpp', 'pipeline/limits/hold.cpp', 'pipeline/limits/limit.cpp',
+  'pipeline/limits/safety.cpp', 'pipeline/limits/spare.cpp', 'pipeline/limits/stabilize.cpp')
+plan_sources += files('pipeline/batch/batch_stage.cpp', 'pipeline/batch/deadline.cpp', 'pipeline/batch/dispatcher.cpp',
+  'pipeline/batch/leases.cpp', 'pipeline/batch/price.cpp', 'pipeline/batch/quiet_hours.cpp', 'pipeline/batch/report_check.cpp',
+  'pipeline/batch/room.cpp', 'pipeline/batch/suspects.cpp', 'pipeline/batch/work_split.cpp')
+plan_sources += files('pipeline/explain/outcome.cpp', 'pipeline/explain/pool_outcome.cpp', 'pipeline/explain/target_options.cpp')
 
 plan_units = custom_target(command: unify, output: units.format('plan').split(),
   input: plan_sources)

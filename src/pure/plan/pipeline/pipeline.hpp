@@ -9,13 +9,13 @@
 #include <utility>
 
 #include "plan/pipeline/batch/batch_stage.hpp"
-#include "plan/pipeline/decide/breach_watch.hpp"
-#include "plan/pipeline/decide/capacity.hpp"
-#include "plan/pipeline/decide/lasting_need.hpp"
-#include "plan/pipeline/decide/tune.hpp"
-#include "plan/pipeline/decide/unheard_step.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
 #include "plan/pipeline/explain/target_options.hpp"
+#include "plan/pipeline/facts/breach_watch.hpp"
+#include "plan/pipeline/facts/capacity.hpp"
+#include "plan/pipeline/facts/lasting_need.hpp"
+#include "plan/pipeline/facts/unheard_step.hpp"
+#include "plan/pipeline/tune.hpp"
 #include "plan/scaling_policy.hpp"
 #include "plan/sizing/latency_audit.hpp"
 

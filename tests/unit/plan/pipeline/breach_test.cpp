@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "plan/pipeline/decide/breach_watch.hpp"
+#include "plan/pipeline/facts/breach_watch.hpp"
 
 namespace dynaplan::plan::pipeline::breach_test {
 namespace {

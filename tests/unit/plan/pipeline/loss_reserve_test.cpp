@@ -1,4 +1,4 @@
-#include "plan/pipeline/decide/loss_reserve.hpp"
+#include "plan/pipeline/reserves/loss_reserve.hpp"
 
 #include <doctest/doctest.h>
 

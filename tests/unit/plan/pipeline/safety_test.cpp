@@ -5,8 +5,8 @@
 
 #include <doctest/doctest.h>
 
-#include "plan/pipeline/decide/safety.hpp"
 #include "plan/pipeline/demand/last_load.hpp"
+#include "plan/pipeline/limits/safety.hpp"
 
 namespace dynaplan::plan::testing::safety_test {
 namespace {

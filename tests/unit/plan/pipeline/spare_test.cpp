@@ -1,4 +1,4 @@
-#include "plan/pipeline/decide/spare.hpp"
+#include "plan/pipeline/limits/spare.hpp"
 
 #include <doctest/doctest.h>
 

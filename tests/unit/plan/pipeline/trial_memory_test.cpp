@@ -1,7 +1,7 @@
 // What a trial orders, and how long its result lasts.
 #include <doctest/doctest.h>
 
-#include "plan/pipeline/decide/growth_check.hpp"
+#include "plan/pipeline/trials/growth_check.hpp"
 
 namespace dynaplan::plan::pipeline::trial_memory_test {
 namespace {

@@ -1,7 +1,7 @@
 // The verdict on a trial, from the samples before and after its replicas.
 #include <doctest/doctest.h>
 
-#include "plan/pipeline/decide/verdict.hpp"
+#include "plan/pipeline/trials/verdict.hpp"
 
 namespace dynaplan::plan::pipeline::verdict_test {
 namespace {

@@ -17,7 +17,7 @@
 #include "plan/pipeline/batch/report_check.hpp"
 #include "plan/pipeline/batch/suspects.hpp"
 #include "plan/pipeline/batch/work_split.hpp"
-#include "plan/pipeline/decide/limit.hpp"
+#include "plan/pipeline/limits/limit.hpp"
 
 namespace dynaplan::plan::pipeline {
 

@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "plan/pipeline/decide/facts.hpp"
+#include "plan/pipeline/facts/facts.hpp"
 
 namespace dynaplan::plan::pipeline {
 

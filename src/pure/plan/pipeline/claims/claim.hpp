@@ -5,8 +5,8 @@
 #include <optional>
 #include <span>
 
-#include "plan/pipeline/decide/facts.hpp"
-#include "plan/pipeline/decide/recommendation.hpp"
+#include "plan/pipeline/claims/recommendation.hpp"
+#include "plan/pipeline/facts/facts.hpp"
 
 namespace dynaplan::plan::pipeline {
 

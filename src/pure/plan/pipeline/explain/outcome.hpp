@@ -1,8 +1,8 @@
 // Writes the stages' results into the answer of a tick: the decision, its explanation and the diagnostics.
 #pragma once
 
-#include "plan/pipeline/decide/allocation.hpp"
-#include "plan/pipeline/decide/stabilize.hpp"
+#include "plan/pipeline/limits/allocation.hpp"
+#include "plan/pipeline/limits/stabilize.hpp"
 
 namespace dynaplan::plan::pipeline {
 

@@ -3,8 +3,8 @@
 
 #include <span>
 
-#include "plan/pipeline/decide/facts.hpp"
 #include "plan/pipeline/explain/target_survey.hpp"
+#include "plan/pipeline/facts/facts.hpp"
 
 namespace dynaplan::plan::pipeline {
 

@@ -1,0 +1,109 @@
+#include "plan/pipeline/limits/safety.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "plan/pipeline/measure/scales.hpp"
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr Seconds load_memory{30.0 * 3600.0};  // holds yesterday's peak, also if today's comes later
+constexpr double growth_factor = 2.0;          // covers the margin, a backlog and a trial together
+constexpr Replicas few{3};                     // a small role needs these for the same
+constexpr double near_bound_share = 0.75;      // of the bound; the rest is a step that can show an effect
+constexpr double served_more_factor = 1.15;    // about half of that step; the work of a minute varies less
+constexpr Seconds proof_time{150.0};  // a short pause of a symptom has left the mean of a minute by then
+
+double capacity_with(std::span<const Workload> workloads, Replicas Workload::*count) {
+    double capacity = 0.0;
+    for (const Workload& w : workloads)
+        capacity += w.capacity * static_cast<double>(w.serving_with(w.*count).count());
+    return capacity;
+}
+
+// Returns false if a maximum or a budget has no room.
+bool raise(Workload& workload, Replicas count, Amounts& spare) {
+    Amounts left = spare;
+    for (std::size_t r = 0; r < resource_count; ++r)
+        left[r] -= workload.takes[r] * static_cast<double>((count - workload.target).count());
+    if (count > workload.most || std::ranges::min(left) < 0.0) return false;
+    workload.target = count;
+    spare = left;
+    return true;
+}
+
+bool keep_needed_replicas(std::span<Workload> workloads, double load, Amounts& spare) {
+    const double needed = std::min(load, capacity_with(workloads, &Workload::desired)) - replica_rounding;
+    bool changed = false;
+    for (Workload& w : workloads) {
+        while (w.serving_with(w.target) < w.serving_with(w.desired) &&
+               capacity_with(workloads, &Workload::target) < needed &&
+               raise(w, std::max(w.target, w.unready_kept) + Replicas{1}, spare))
+            changed = true;
+    }
+    return changed;
+}
+
+bool start_one_replica(std::span<Workload> workloads, Amounts& spare) {
+    const auto will_serve = [](const Workload& w) {
+        return w.serving_with(w.target) > Replicas{0} || (w.can_start && w.target > Replicas{0});
+    };
+    if (std::ranges::any_of(workloads, will_serve)) return false;
+    return std::ranges::any_of(workloads,
+                               [&](Workload& w) { return w.can_start && raise(w, Replicas{1}, spare); });
+}
+
+}  // namespace
+
+Replicas Workload::serving_with(Replicas count) const {
+    return std::clamp(count - unready_kept, Replicas{0}, ready);
+}
+
+std::optional<SafetyLimit> keep_serving(std::span<Workload> workloads, double load, bool requests_arrive,
+                                        Amounts& spare) {
+    if (keep_needed_replicas(workloads, load, spare)) return SafetyLimit::serving_replicas;
+    if (requests_arrive && start_one_replica(workloads, spare)) return SafetyLimit::not_zero;
+    return std::nullopt;
+}
+
+// Behind a bottleneck that all replicas share, more replicas only have smaller batches beside the same queue,
+// which passes for a higher need. The doubt outlasts the queue, as the limits do that were learned meanwhile.
+double GrowthBound::believed(double need, const ServedWork& now, bool queued) {
+    const ServedWork before = believed_.value_or(now);
+    const bool grew_in_vain = now.ready > before.ready && now.work <= served_more_factor * before.work &&
+                              now.at - before.at <= load_memory;
+    doubted_ = grew_in_vain && (queued || doubted_);
+    if (doubted_) return std::min(need, static_cast<double>(before.ready.count()));
+    believed_ = now;
+    return need;
+}
+
+// Each proof must last, and exceed the work of the last one, so a load that only comes and goes proves one
+// step at most.
+void GrowthBound::observe(TimePoint now, double need, Replicas ready, double served, bool queued) {
+    need = believed(need, {now, ready, served}, queued);
+    bounds_.add(now,
+                Replicas{static_cast<std::int64_t>(growth_factor * std::min(need, most_replicas))} + few);
+    bounds_.forget_before(now - load_memory);
+    if (proved_ && now - proved_->at > load_memory) proved_.reset();
+    const auto bound = static_cast<double>(most().value_or(ready).count());
+    const bool near = static_cast<double>(ready.count()) > near_bound_share * bound;
+    if (!near) before_ = {now, ready, served};
+    const bool higher =
+        before_ && ready > before_->ready &&
+        served > served_more_factor * std::max(before_->work, proved_.value_or(ServedWork{}).work);
+    higher_since_ = higher ? std::optional{higher_since_.value_or(now)} : std::nullopt;
+    if (higher_since_ && now - *higher_since_ >= proof_time) proved_ = {now, ready, served};
+}
+
+std::optional<Replicas> GrowthBound::most() const {
+    const std::optional<Replicas> by_load = bounds_.largest(TimePoint::min());
+    if (!proved_) return by_load;
+    return std::max(
+        by_load,
+        std::optional{Replicas{std::llround(growth_factor * static_cast<double>(proved_->ready.count()))}});
+}
+
+}  // namespace dynaplan::plan::pipeline

@@ -1,0 +1,38 @@
+#include "plan/pipeline/trials/baselines.hpp"
+
+#include <algorithm>
+
+namespace dynaplan::plan::pipeline {
+
+namespace {
+
+constexpr Seconds peak_span{1200.0};  // a symptom that comes and goes keeps its baseline through such a pause
+constexpr Seconds first_wait{600.0};  // a wrong verdict costs this much of a shortage
+constexpr Seconds longest_wait{14400.0};  // by then the trials cost next to nothing
+
+}  // namespace
+
+void Baselines::follow(const Levels& now, const Levels& tolerated, TimePoint at) {
+    for (const Symptom s : all_symptoms) peak_[s] = std::max(peak_[s], now[s]);
+    if (at - peak_since_ < peak_span) return;
+    for (const Symptom s : all_symptoms)
+        level_[s] = peak_[s] > tolerated[s] ? std::min(level_[s], peak_[s]) : 0.0;
+    for (Wait& wait : waits_) {
+        if (at > wait.until + longest_wait) wait = {};
+    }
+    peak_ = {};
+    peak_since_ = at;
+}
+
+void Baselines::set(Symptom symptom, double level) {
+    level_[symptom] = level;
+    peak_[symptom] = std::max(peak_[symptom], level);
+}
+
+void Wait::extend(TimePoint now, double seen_level) {
+    length = std::clamp(2.0 * length, first_wait, longest_wait);
+    until = now + length;
+    level = std::max(level, seen_level);
+}
+
+}  // namespace dynaplan::plan::pipeline
