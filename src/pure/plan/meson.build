@@ -11,9 +11,7 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/budget.cpp', 'classic/replica_need.cpp', 'classic/signal.cpp', 'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
-plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_allocation.cpp', 'pipeline/pipeline_batch.cpp',
-  'pipeline/pipeline_evidence.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_forgetting.cpp', 'pipeline/pipeline_last_load.cpp',
-  'pipeline/pipeline_nodes.cpp', 'pipeline/pipeline_safety.cpp', 'pipeline/pipeline_state.cpp', 'pipeline/pipeline_survey.cpp',
+plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_limits.cpp', 'pipeline/pipeline_state.cpp',
   'pipeline/tune.cpp')
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp', 'pipeline/measure/meter_latency.cpp',
@@ -26,7 +24,8 @@ plan_sources += files('pipeline/trials/baselines.cpp', 'pipeline/trials/growth_c
 plan_sources += files('pipeline/pools/mix.cpp', 'pipeline/pools/mix_order.cpp', 'pipeline/pools/mix_search.cpp',
   'pipeline/pools/pool_limits.cpp', 'pipeline/pools/pool_record.cpp')
 plan_sources += files('pipeline/reserves/loss_budget.cpp', 'pipeline/reserves/loss_reserve.cpp', 'pipeline/reserves/prefix_cache.cpp')
-plan_sources += files('pipeline/facts/capacity.cpp', 'pipeline/facts/unheard_step.cpp')
+plan_sources += files('pipeline/facts/absence_watch.cpp', 'pipeline/facts/capacity.cpp', 'pipeline/facts/unheard_step.cpp',
+  'pipeline/facts/wake_watch.cpp')
 plan_sources += files('pipeline/claims/claim.cpp', 'pipeline/claims/load.cpp', 'pipeline/claims/schedule.cpp')
 plan_sources += files('pipeline/limits/allocation.cpp', 'pipeline/limits/hold.cpp', 'pipeline/limits/limit.cpp',
   'pipeline/limits/safety.cpp', 'pipeline/limits/spare.cpp', 'pipeline/limits/stabilize.cpp')

@@ -46,7 +46,8 @@ TickResult Pipeline::on_tick(const ScheduledTick& scheduled, const TickInput& in
         return hold(count, recommended[r].ready_suffice, state(r).spare.without_spare(), facts[r], config_);
     };
     const auto limited_at = [&](Role r, const Held& count) {
-        return limit_role(count, recommended[r].at_once, can_wake(facts[r].tick), facts[r], config_);
+        const auto can_wake = wake_.can_wake(facts[r].tick, evidence_, traffic_.counts_requests(), config_);
+        return limit_role(count, recommended[r].at_once, can_wake, facts[r], config_);
     };
     const PerRole<Held> held = for_roles([&](Role r) { return held_at(r, stabilized[r].result); });
     const PerRole<Limited> limited = for_roles([&](Role r) { return limited_at(r, held[r]); });
@@ -106,18 +107,42 @@ void Pipeline::explain(const TickStages& stages, const ScheduledTick& scheduled,
     if (!config_.pools.empty()) explain_pools(stages, in, result);
 }
 
+BatchResult Pipeline::grant_leases(const TickStages& stages, const PerRole<Limited>& wished) {
+    const PerRole<RoleOutcome> outcomes = for_roles([&](Role role) {
+        const RoleStages own = stages[role];
+        // With a choice of pools, the decision is a sum of unlike replicas.
+        const Replicas decided = (own.allocated.mixed ? wished[role] : own.limited).result.replicas;
+        const Replicas most = std::min(own.facts.maximum(config_).value_or(Replicas{INT64_MAX}),
+                                       state(role).bound.most().value_or(own.facts.tick.desired()));
+        return RoleOutcome{.facts = &own.facts,
+                           .replicas = config_.advisory ? own.facts.tick.ready : decided,
+                           .most = most,
+                           .refused = own.allocated.cut_by_budget || config_.advisory ||
+                                      own.facts.tick.restraint.closed == Reason::paused,
+                           .draining = wished[role].result.reason == Reason::batch_draining,
+                           .bounded = config_.max_gpu_budget >= 0 || own.facts.maximum(config_),
+                           .yesterday = state(role).demand.calendar().yesterday()};
+    });
+    return batch_.grant(outcomes, batch_pricing(), config_);
+}
+
 // What the decision and its outcomes teach takes effect at the next tick.
 void Pipeline::learn(const TickStages& stages, const ScheduledTick& scheduled,
                      const std::optional<MeasuredOutcomes>& measured) {
-    update_survey(stages.facts);
+    const TimePoint now = stages.facts[roles_.front()].tick.now;
+    surveyed_.age(now);
+    for (const Role role : roles_)
+        surveyed_.demand[role] =
+            surveyed_demand(stages.facts[role], state(role).meter.cost(), state(role).demand.highest_load());
     feed_back(stages, measured);
-    end_left_out_period(stages.facts[roles_.front()].tick.now);
+    end_left_out_period(now);
     estimate_elsewhere(stages.facts, measured);
     for (const Role role : roles_) {
         const RoleStages own = stages[role];
         const RoleTick& tick = own.facts.tick;
         // The planner's own scale-down is no loss of replicas.
-        if (const Replicas kept = own.stabilized.result.replicas; !absence_ && kept < tick.counted_replicas)
+        if (const Replicas kept = own.stabilized.result.replicas;
+            !absence_.absence && kept < tick.counted_replicas)
             state(role).demand.last_load().lower(static_cast<double>(kept.count()) * tick.ranks);
         if (tick.fleet.ttft.count > 0.0)
             ttft_audit_.estimated(Seconds{tick.fleet.ttft.sum / tick.fleet.ttft.count});
@@ -129,6 +154,93 @@ void Pipeline::learn(const TickStages& stages, const ScheduledTick& scheduled,
             traffic_.cap_floor(role, step_range(tick.counted_replicas, config_).second);
         if (!config_.pools.empty()) follow_pools(own);
     }
+}
+
+// Requests that are turned away or held back spend the budget of the fullest role.
+void Pipeline::feed_back(const TickStages& stages, const std::optional<MeasuredOutcomes>& measured) {
+    constexpr double little_room_share = 0.9;  // of the capacity; its estimate can be too high by the rest
+    const double late = measured ? 1.0 - measured->attainment.value_or(1.0) : 0.0;
+    const PerRole<Facts>& facts = stages.facts;
+    const Work& entry = facts[roles_.front()].work;
+    const Role fullest = std::ranges::max(roles_, {}, [&](Role role) {
+        return ratio(facts[role].demand.served, facts[role].tick.ready_engines());
+    });
+    for (const Role role : roles_) {
+        const Facts& c = facts[role];
+        Misses misses = c.misses;
+        const double rejected = ratio(entry.rejected, entry.requests + entry.rejected);
+        if (role == fullest) misses.ttft += rejected;
+        if (c.tick.fleet.held_back) misses.ttft = 1.0;
+        // Only a trial tells whether replicas prevent the misses of engines that have room and show none.
+        const bool little_room =
+            c.demand.load >= little_room_share * c.tick.ready_engines() && !c.growth.symptom;
+        // No margin prevents the misses of a queue that is let in at once.
+        const bool shown = c.demand.load >= full_share * c.tick.ready_engines() || little_room ||
+                           (growth_.lasted_s(Symptom::queue) <= 0.0 &&
+                            (c.demand.overloaded || shows_late(c, misses.ttft + misses.itl)));
+        const Misses excess = growth_.above_baseline(misses);
+        const bool telling = !state(role).refused;
+        const double estimated =
+            state(role).capacity.measure(c.work, state(role).meter.cost().decode_passes, c.demand, c.tick);
+        if (stages.stabilized[role].result.reason == Reason::prefix_cache)
+            state(role).cache.hold(c.work.elapsed);
+        if (!left_out_for(c.tick.now))
+            tune(state(role).tuner, c,
+                 {telling ? std::optional{shown ? excess : Misses{}} : std::nullopt,
+                  std::max(estimated, late), rejected},
+                 stages.recommended[role].scheduled.value_or(Replicas{0}), config_);
+        const bool down = c.tick.ready == Replicas{0} && c.tick.counted_replicas > Replicas{0} &&
+                          c.tick.stuck == Replicas{0};
+        const double missed = telling ? std::min(1.0, excess.ttft + excess.itl) : 0.0;
+        if (!config_.pools.empty())
+            state(role).capacity.budget().charge(c.market.elapsed, down ? 1.0 : missed, c.market.after_loss,
+                                                 role, config_);
+        if (stages.allocated[role].mixed) {  // the mix covers losses
+            state(role).losses = {};
+        } else if (c.tick.rules.has(Rule::lost_replicas)) {
+            state(role).losses.observe(c.tick, down && !c.demand.traffic.idle ? 1.0 : missed,
+                                       c.losses.share > 0.0);
+        }
+        constexpr std::array limits{Reason::budget_capped, Reason::maximum_applied,
+                                    Reason::gpu_budget_guard_hold, Reason::power_budget_clamped,
+                                    Reason::safety_limit};
+        state(role).refused = std::ranges::count(limits, stages.decided[role].limited.result.reason) > 0;
+    }
+}
+
+// The first token also waits for a decode pass, and for what no FPM shows, such as routing and KV transfer.
+void Pipeline::estimate_elsewhere(const PerRole<Facts>& facts,
+                                  const std::optional<MeasuredOutcomes>& measured) {
+    const bool breach = std::ranges::any_of(roles_, [&](Role role) { return facts[role].tick.fleet.breach; });
+    const double decode = config_.mode != Mode::disagg
+                              ? 0.0
+                              : std::min(decode_.meter.first_token_s(),
+                                         first_token_passes * decode_.meter.cost().configured.pass);
+    unseen_.learn(facts[roles_.front()], !breach && !growth_.seen(Symptom::late_requests), decode, measured,
+                  config_);
+    state(roles_.front()).meter.set_elsewhere(std::max(0.0, decode + unseen_.seconds));
+    if (config_.mode == Mode::disagg)
+        decode_.meter.set_elsewhere(std::max(0.0, prefill_.meter.idle_ttft_s() + unseen_.seconds));
+}
+
+void Pipeline::follow_pools(const RoleStages& stages) {
+    RoleState& s = state(stages.facts.tick.role);
+    const Market& market = stages.facts.market;
+    const MixProposal& proposal = stages.pooled.proposal;
+    if (!stages.allocated.mixed) s.mix.commit(market, {stages.limited.result.replicas}, proposal);
+    const PoolIndex next = MixStage::next_reference(market, proposal.plan, s.meter.pools().reference());
+    if (!next || stages.allocated.closed || market.advises) return;
+    const double capacity = market.offers[*next].level * market.offers[*next].pace;
+    s.mix.change_unit(capacity);
+    s.demand.scale(s.meter.set_reference(market.pools[*next].index));
+    if (capacity == 1.0) return;
+    s.tuner.scale(1.0 / capacity);
+    // These remember counts in the old unit.
+    s.stabilize = {};
+    s.bound = {};
+    s.unheard = {};
+    s.lasting = {};
+    growth_.drop_trial();
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -11,10 +11,13 @@
 #include "plan/pipeline/batch/batch_stage.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
 #include "plan/pipeline/explain/target_options.hpp"
+#include "plan/pipeline/facts/absence_watch.hpp"
 #include "plan/pipeline/facts/breach_watch.hpp"
 #include "plan/pipeline/facts/capacity.hpp"
 #include "plan/pipeline/facts/lasting_need.hpp"
 #include "plan/pipeline/facts/unheard_step.hpp"
+#include "plan/pipeline/facts/unseen_ttft.hpp"
+#include "plan/pipeline/facts/wake_watch.hpp"
 #include "plan/pipeline/tune.hpp"
 #include "plan/scaling_policy.hpp"
 #include "plan/sizing/latency_audit.hpp"
@@ -133,13 +136,6 @@ private:
     [[nodiscard]] RoleTick tick_of(Role, const TickInput&, Market&);
     void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<Reports>&, TickResult&);
     [[nodiscard]] Measurement estimate(Reports, const TickInput&);
-    [[nodiscard]] PerRole<std::optional<Replicas>> follow_last_load(const PerRole<Measurement>&,
-                                                                    const std::optional<PerRole<Work>>&,
-                                                                    const TickInput&);
-    void follow_absence(const PerRole<Measurement>&, const PerRole<Work>&, const TickInput&);
-    void end_absence(const PerRole<Measurement>&);
-    [[nodiscard]] std::optional<double> counted_rps(const Measurement&, const Work&, const TickInput&) const;
-    [[nodiscard]] Replicas last_need(const Measurement&) const;
     [[nodiscard]] PerRole<Misses> find_misses(const PerRole<Measurement>&) const;
     [[nodiscard]] PerRole<Growth> check_growth(const PerRole<Measurement>&, const PerRole<Misses>&,
                                                const std::optional<PerRole<Work>>&);
@@ -151,8 +147,6 @@ private:
         const PerRole<Held>& held;
         const PerRole<Limited>& limited;
     };
-    [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
-    void await_source(Seconds elapsed);
     [[nodiscard]] Limited bound_growth(Limited, std::optional<Replicas> scheduled, const Facts&);
     [[nodiscard]] bool has_choice(const TickInput&) const;
     [[nodiscard]] PerRole<Allocated> allocate(const Wishes&, const TickInput&, PerRole<RolePlan>&);
@@ -174,7 +168,6 @@ private:
     void learn(const TickStages&, const ScheduledTick&, const std::optional<MeasuredOutcomes>&);
     void feed_back(const TickStages&, const std::optional<MeasuredOutcomes>&);
     void estimate_elsewhere(const PerRole<Facts>&, const std::optional<MeasuredOutcomes>&);
-    void update_survey(const PerRole<Facts>&);
     void follow_pools(const RoleStages&);
 
     // Batch work.
@@ -207,19 +200,10 @@ private:
     Evidence evidence_;
     GrowthCheck growth_;
     BatchStage batch_;
-    std::optional<Absence> absence_;
-    std::optional<TimePoint> empty_at_;       // the last tick at which a role had no ready replica
-    std::optional<TimePoint> stalled_since_;  // requests go unserved, and ready engines get none
-    double calm_s_ = 0.0;                     // without a breach
-    double unseen_ttft_s_ = 0.0;              // measured TTFT less the estimate from FPMs
-    double source_awaited_s_ = 0.0;           // without a count of requests, up to the patience
+    AbsenceWatch absence_;
+    WakeWatch wake_;
+    UnseenTtft unseen_;
     std::optional<std::pair<TimePoint, TimePoint>> left_out_;  // by an operator; it has not ended yet
-    struct Surveyed {
-        std::optional<TimePoint> at;
-        RecentValues ttft_ms;
-        RecentValues itl_ms;
-        PerRole<std::optional<SurveyedDemand>> demand;
-    };
     Surveyed surveyed_;
 };
 
@@ -232,8 +216,8 @@ void Pipeline::archive(PolicySection section, Archive& a) {
         case PolicySection::policy:
             a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
               acknowledged_after_, ttft_audit_, itl_audit_);
-            return a.added(evidence_, gone, empty_at_, calm_s_, unseen_ttft_s_, growth_, stalled_since_,
-                           absence_, source_awaited_s_, left_out_, batch_);
+            return a.added(evidence_, gone, wake_.empty_at, unseen_.calm_s, unseen_.seconds, growth_,
+                           wake_.stalled_since, absence_.absence, wake_.source_awaited_s, left_out_, batch_);
     }
 }
 

@@ -40,6 +40,27 @@ Facts facts_of(Measurement measured, const Misses& misses, Growth growth, std::o
     return {std::move(measured), misses, std::move(growth), needed, last_need, deadline};
 }
 
+// The symptoms that the engines and the traffic reading show for one role.
+Levels symptoms_of(const Measurement& c, const Misses& misses) {
+    Levels level;
+    level[Symptom::late_requests] = std::min(1.0, misses.ttft + misses.itl);
+    if (c.tick.fleet.hot && !c.capacity.unreachable) {
+        level[Symptom::late_requests] = std::min(
+            1.0, level[Symptom::late_requests] + ratio(c.work.unavoidable_requests, c.work.requests));
+    }
+    level[Symptom::saturation] = c.demand.saturated ? 1.0 : 0.0;
+    const TrafficAdvice& traffic = c.demand.traffic;
+    level[Symptom::traffic_count] =
+        1.0 - std::min(1.0, ratio(std::max(traffic.window_load, c.demand.load), traffic.counted_load, 1.0));
+    return level;
+}
+
+// The heard engines are full, which has its own step.
+bool is_full_with_unheard(const Measurement& c) {
+    return c.demand.doubt.implied > 0.0 &&
+           c.demand.load + c.demand.doubt.implied >= full_share * c.tick.ready_engines();
+}
+
 }  // namespace
 
 PerRole<Facts> Pipeline::find_facts(const ScheduledTick& scheduled, const TickInput& in, TickResult& result) {
@@ -48,7 +69,14 @@ PerRole<Facts> Pipeline::find_facts(const ScheduledTick& scheduled, const TickIn
     read_traffic(scheduled, in, reports, result);
     PerRole<Measurement> measured =
         for_roles([&](Role role) { return estimate(std::move(reports[role]), in); });
-    const PerRole<std::optional<Replicas>> last_needs = follow_last_load(measured, interval, in);
+    const PerRole<std::optional<Replicas>> last_needs =
+        absence_.run({.measured = measured,
+                      .work = interval,
+                      .last_loads = {&prefill_.demand.last_load(), &decode_.demand.last_load()},
+                      .evidence = evidence_,
+                      .traffic_rps = traffic_.counted_rps(),
+                      .requested = requested(in),
+                      .config = config_});
     const PerRole<Misses> all_misses = find_misses(measured);
     // Misses beside batch work end the leases, and neither start a trial nor widen the margin.
     const PerRole<Misses> misses = for_roles([&](Role role) {
@@ -104,9 +132,10 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Repo
         }
         apply_targets();
         evidence_.close(work, in.now, config_);
-        if (whole) await_source(elapsed);
-        const bool stalled = work[roles_.front()].passes <= 0.0 && requested(in) && empty_at_ < measured_at_;
-        stalled_since_ = stalled ? std::optional{stalled_since_.value_or(in.now)} : std::nullopt;
+        if (whole) wake_.await_source(elapsed, traffic_.counts_requests(), config_);
+        const bool stalled =
+            work[roles_.front()].passes <= 0.0 && requested(in) && wake_.empty_at < measured_at_;
+        wake_.stalled_since = stalled ? std::optional{wake_.stalled_since.value_or(in.now)} : std::nullopt;
         leave_out_batch_work(work, in);
     }
     double upstream_requests = 0.0;
@@ -180,9 +209,6 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
         tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.schedule = in.schedule;
     tick.batch_doubt = batch_.doubt(role);
-    for (const auto since : {stalled_since_, evidence_.readable_until()}) {
-        if (since < in.now && since > in.now - idle_time(config_)) tick.gateway_silent_since = since;
-    }
     const double recent_load = s.meter.cost().known ? s.meter.cost().per_request : 0.0;
     tick.request_load =
         (s.demand.request_load() > 0.0 ? s.demand.request_load() : recent_load) / advice(role).request_scale;
@@ -191,12 +217,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     tick.fleet.held_back = growth_.present(Symptom::queue) && evidence_.waiting(role) > 0.0;
     tick.unserved = growth_.present(Symptom::queue) || growth_.present(Symptom::rejections);
     tick.uncovering = growth_.uncovers_demand(in.now, tick.startup);
-    // Nobody can use a role before its first replica is ready, so that time does not count as idle.
-    if (tick.ready == Replicas{0} && tick.unavailable + tick.restraint.blocked == Replicas{0})
-        empty_at_ = in.now;
-    tick.awaited = std::max(empty_at_, evidence_.unserved_at()) > in.now - idle_time(config_);
-    tick.wakes_by_other_means =
-        config_.policy.scale_to_zero == ScaleToZero::always || evidence_.can_wake().value_or(false);
+    wake_.describe(tick, evidence_, config_);
     return tick;
 }
 
@@ -220,6 +241,91 @@ void Pipeline::read_traffic(const ScheduledTick& scheduled, const TickInput& in,
     apply_targets();
     result.ttft_over_estimate = ttft_audit_.close(reading.is_known() ? reading.value().ttft : std::nullopt);
     result.itl_over_estimate = itl_audit_.close(reading.is_known() ? reading.value().itl : std::nullopt);
+}
+
+// With two roles, either may have caused a late first token. It is held against the one whose FPMs show more.
+PerRole<Misses> Pipeline::find_misses(const PerRole<Measurement>& measured) const {
+    PerRole<Misses> estimated;
+    for (const Role role : roles_) estimated[role] = estimated_misses(measured[role].work);
+    const Role entry = roles_.front();
+    const Role slowest = estimated.decode.ttft > estimated[entry].ttft ? Role::decode : entry;
+    return for_roles([&](Role role) {
+        Misses misses = evidence_.corrected(estimated[role], measured[role].work);
+        // Requests that are late by their wait in a queue are that symptom, and not a second one.
+        const bool queued =
+            growth_.seen(Symptom::queue) && !evidence_.sees_first_tokens(measured[role].tick.now);
+        if (role != slowest || config_.mode == Mode::decode || queued) misses.ttft = estimated[role].ttft;
+        if (role == Role::prefill) misses.itl = 0.0;
+        return measured[role].capacity.unreachable ? Misses{} : misses;
+    });
+}
+
+PerRole<Growth> Pipeline::check_growth(const PerRole<Measurement>& measured, const PerRole<Misses>& misses,
+                                       const std::optional<PerRole<Work>>& work) {
+    std::array<GrowthInput, all_roles.size()> inputs;
+    Observation seen;
+    bool known = work.has_value();
+    for (std::size_t i = 0; i < roles_.size(); ++i) {
+        const Role role = roles_[i];
+        const Measurement& c = measured[role];
+        const Levels level = symptoms_of(c, misses[role]);
+        const bool late = shows_late(c, level[Symptom::late_requests]);
+        inputs[i] = {&c.tick,
+                     &c.demand,
+                     &c.capacity,
+                     level,
+                     late,
+                     state(role).refused,
+                     config_.minimum(role),
+                     c.breach,
+                     batch_.may_explain(c) || is_full_with_unheard(c)};
+        inputs[i].level[Symptom::queue] = evidence_.waiting(role).value_or(0.0);
+        // A source that counts the waiting and the rejected requests leaves nothing to guess.
+        if (evidence_.waiting(roles_.front()) && evidence_.rejected_rps() && !growth_.seen(Symptom::queue))
+            inputs[i].level[Symptom::saturation] = 0.0;
+        for (const Symptom s : all_symptoms) seen.level[s] = std::max(seen.level[s], inputs[i].level[s]);
+        const bool empty = c.tick.ready == Replicas{0};
+        seen.tokens_per_s[role] = empty ? 0.0 : c.demand.tokens_per_s;
+        seen.utilization[role] = ratio(c.demand.served, c.tick.ready_engines(), 1.0);
+        known = known && (c.demand.measured || empty);
+    }
+    if (known) {
+        const Work& entry = (*work)[roles_.front()];
+        seen.seconds = entry.elapsed;
+        seen.served = entry.requests;
+        seen.rejected = entry.rejected;
+        seen.steady_growth = evidence_.steady_growth();
+        for (const Role role : roles_) seen.queue_growth += ratio((*work)[role].held_back, entry.elapsed);
+        seen.level[Symptom::rejections] = ratio(seen.rejected, seen.requests());
+    }
+    growth_.run({inputs.data(), roles_.size()}, known ? std::optional{seen} : std::nullopt, config_);
+    return for_roles([&](Role role) {
+        if (const double batch = growth_.take_batch_limit(role); batch > 0.0)
+            state(role).meter.cap_batches(batch);
+        return growth_.of(inputs[role == roles_.front() ? 0 : 1]);
+    });
+}
+
+Pricing Pipeline::batch_pricing() const {
+    return {.roles = roles_,
+            .meters = {&prefill_.meter, &decode_.meter},
+            .tokens_per_pass = traffic_.tokens_per_pass(),
+            .hit_rate = traffic_.hit_rate()};
+}
+
+void Pipeline::leave_out_batch_work(PerRole<Work>& work, const TickInput& in) {
+    const bool all_report = in.restraint.decode.shrink_blocked == std::nullopt && !resumed_;
+    if (!batch_.deduct(work, batch_pricing(), in.now, all_report)) return;
+    for (const Role role : roles_) state(role).meter.forget_in_flight();
+}
+
+// A frontend counts batch requests too.
+Reading<Traffic> Pipeline::without_batch_work(const Reading<Traffic>& reading) {
+    const double share = batch_.end_window();
+    if (share <= 0.0 || !reading.is_known()) return reading;
+    Traffic traffic = reading.value();
+    traffic.num_req *= 1.0 - share;
+    return Reading<Traffic>::known(traffic);
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,4 +1,4 @@
-// The pipeline between ticks: settings, prior knowledge, views of the models, and checkpoints.
+// The pipeline between ticks: settings, prior knowledge, events, views of the models, and checkpoints.
 #include "plan/pipeline/pipeline.hpp"
 #include "profile/bootstrap.hpp"
 
@@ -77,10 +77,23 @@ void Pipeline::observe_traffic(const Reading<Traffic>& reading, Seconds window) 
     apply_targets();
 }
 
+void Pipeline::observe_latency(const LatencyObserved& e, TimePoint now) {
+    evidence_.take(e, now, config_);
+    if (e.from_engines && evidence_.sees_first_tokens(now)) return;
+    if (e.ttft) surveyed_.ttft_ms.add(*e.ttft);
+    if (e.itl) surveyed_.itl_ms.add(*e.itl);
+}
+
+bool Pipeline::observe_unserved(const UnservedObserved& e, TimePoint now) {
+    evidence_.take(e, now, config_.mode);
+    // A role at zero has no FPM that could trigger a tick.
+    return evidence_.unserved_at() == now && wake_.empty_at >= measured_at_;
+}
+
 void Pipeline::resume() {
     resumed_ = true;
     ordered_at_.reset();
-    source_awaited_s_ = 0.0;
+    wake_.source_awaited_s = 0.0;
     evidence_.resume();
     growth_.resume();
     batch_.resume();
@@ -90,6 +103,53 @@ void Pipeline::resume() {
         state(role).stabilize.resume();
         state(role).unheard.resume();
     }
+}
+
+// An operator takes load out of what the policy has learned. The fleet is still sized for that load while it
+// lasts.
+void Pipeline::forget_load(const LoadForgotten& order, TimePoint now) {
+    if (!order.from || !order.until) {
+        for (const Role role : roles_) {
+            state(role).tuner = {};
+            state(role).losses = {};
+            state(role).cache.forget_collapse();
+        }
+        return;
+    }
+    if (*order.from < measured_at_) {
+        for (const Role role : roles_) {
+            state(role).tuner.leave_out(seconds_of(*order.from), seconds_of(*order.until));
+            state(role).losses.forget(*order.from, *order.until);
+            state(role).cache.forget_collapse();
+        }
+        leave_out_of_patterns(*order.from, std::min(*order.until, now), now);
+    }
+    if (*order.until <= now) return;
+    if (left_out_ && left_out_->first < now) leave_out_of_patterns(left_out_->first, now, now);
+    left_out_ = {*order.from, *order.until};
+}
+
+void Pipeline::leave_out_of_patterns(TimePoint from, TimePoint until, TimePoint now) {
+    // The patterns end with the last measuring interval.
+    const TimePoint end = std::min(now, measured_at_.value_or(now));
+    for (const Role role : roles_) state(role).demand.leave_out((end - from).count(), (end - until).count());
+}
+
+// The patterns take no load until the level has settled after the period. Then they bridge the gap.
+void Pipeline::end_left_out_period(TimePoint now) {
+    if (!left_out_ || now < left_out_->second + Seconds{level_window_s}) return;
+    leave_out_of_patterns(left_out_->first, left_out_->second, now);
+    left_out_.reset();
+}
+
+std::optional<Seconds> Pipeline::left_out_for(TimePoint now) const {
+    if (!left_out_ || now < left_out_->first || now >= left_out_->second) return std::nullopt;
+    return left_out_->second - now;
+}
+
+LoadMemory Pipeline::load_memory(TimePoint from, TimePoint until) const {
+    return {Seconds{state(roles_.back()).tuner.record().known_s(seconds_of(from), seconds_of(until))},
+            left_out_};
 }
 
 ModelSummary Pipeline::model_summary(Role role) const {
@@ -136,6 +196,25 @@ std::optional<Seconds> Pipeline::predict(Role role, std::optional<EngineIndex> e
     const double seconds =
         meter.slowdown_of_pool(engine) * meter.model().predict(engine, model::PassShape::of(scheduled));
     return seconds > 0.0 ? std::optional{Seconds{seconds}} : std::nullopt;
+}
+
+void Pipeline::survey_engine(Role role, EngineIndex engine, EngineSurvey& survey) const {
+    state(role).meter.survey(engine, survey);
+    if (survey.capacity) survey.capacity->rps *= advice(role).request_scale;
+}
+
+void Pipeline::survey_targets(TargetSurvey& survey) const {
+    survey.ttft = percentiles_of(surveyed_.ttft_ms);
+    survey.itl = percentiles_of(surveyed_.itl_ms);
+    survey.itl_guessed = has_decode(config_.mode) && state(Role::decode).meter.cost().guessed;
+    std::vector<SurveyedRole> roles;
+    for (const Role role : roles_) {
+        const std::optional<SurveyedDemand>& demand = surveyed_.demand[role];
+        if (!demand) return;
+        roles.push_back({role, &state(role).meter, *demand});
+    }
+    const double correction = config_.no_correction ? 1.0 : traffic_.itl_correction();
+    add_target_options(roles, traffic_.tokens_per_pass() / correction, config_, survey);
 }
 
 void Pipeline::save(PolicySection section, StateWriter& out) { archive(section, out); }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "core/config.hpp"
 #include "core/tick.hpp"
@@ -16,6 +17,16 @@ namespace dynaplan::plan::pipeline {
 // How long a role must be without requests before it goes to its minimum.
 inline Seconds idle_time(const PlannerConfig& config) {
     return static_cast<double>(config.policy.idle_windows) * config.throughput_adjustment_interval;
+}
+
+// The lowest and highest count that one decision may set.
+inline std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig& config) {
+    constexpr int step_factor = 3;  // the default limit of one decision, as a factor on the size of a role
+    const Replicas step{config.policy.decision_step_max.value_or(default_step_max)};
+    if (step == Replicas{0}) return {Replicas{0}, Replicas{INT64_MAX}};
+    const std::int64_t factor = config.policy.decision_step_max ? 1 : step_factor;
+    return {std::min(from - step, Replicas{(from.count() + factor - 1) / factor}),
+            std::max(from + step, Replicas{from.count() * factor})};
 }
 
 // By how much the load without batch work may be below or above its estimate, in engines.

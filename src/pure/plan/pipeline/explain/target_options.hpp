@@ -5,6 +5,7 @@
 
 #include "plan/pipeline/explain/target_survey.hpp"
 #include "plan/pipeline/facts/facts.hpp"
+#include "plan/pipeline/measure/recent_values.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -17,6 +18,21 @@ struct SurveyedDemand {
     double ranks = 1.0;
 };
 [[nodiscard]] std::optional<SurveyedDemand> surveyed_demand(const Facts&, const Cost&, double highest_load);
+
+// The measurements for a choice of targets. They are not stored, because no effect depends on them.
+struct Surveyed {
+    void age(TimePoint now) {
+        const Seconds elapsed = now - at.value_or(now);
+        at = now;
+        ttft_ms.age(elapsed.count());
+        itl_ms.age(elapsed.count());
+    }
+
+    std::optional<TimePoint> at;
+    RecentValues ttft_ms;
+    RecentValues itl_ms;
+    PerRole<std::optional<SurveyedDemand>> demand;
+};
 
 struct SurveyedRole {
     Role role{};

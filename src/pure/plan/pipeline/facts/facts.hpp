@@ -2,6 +2,7 @@
 #pragma once
 
 #include "backtest/candidates.hpp"
+#include "plan/pipeline/facts/capacity.hpp"
 #include "plan/pipeline/pools/mix.hpp"
 #include "plan/pipeline/reserves/loss_reserve.hpp"
 #include "plan/pipeline/reserves/prefix_cache.hpp"
@@ -79,5 +80,12 @@ struct Facts : Measurement {
         return std::min(tick.counted_replicas, unheard.enough.value_or(tick.counted_replicas));
     }
 };
+
+// The role's own engines account for most of its late requests.
+inline bool shows_late(const Measurement& c, double late) {
+    const Misses own = estimated_misses(c.work);
+    return late > 0.0 &&
+           2.0 * (own.ttft + own.itl + ratio(c.work.unavoidable_requests, c.work.requests)) > late;
+}
 
 }  // namespace dynaplan::plan::pipeline

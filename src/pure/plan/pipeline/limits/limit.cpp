@@ -4,8 +4,6 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr int step_factor = 3;  // the default limit of one decision, as a factor on the size of a role
-
 // A minimum of 0 means 1 while requests arrive, and while nothing could wake the role. Disrupted replicas
 // come on top. So do lost ones, because the load may be too low or too unknown to ask for them.
 Replicas minimum_of(Replicas count, std::optional<bool> can_wake, const Facts& facts,
@@ -68,14 +66,6 @@ Limited limit_role(const Held& held, std::optional<Replicas> at_once, std::optio
         (out.result.reason == Reason::minimum_applied || out.result.reason == Reason::no_change))
         out.result.reason = Reason::wake_unavailable;
     return out;
-}
-
-std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig& config) {
-    const Replicas step{config.policy.decision_step_max.value_or(default_step_max)};
-    if (step == Replicas{0}) return {Replicas{0}, Replicas{INT64_MAX}};
-    const std::int64_t factor = config.policy.decision_step_max ? 1 : step_factor;
-    return {std::min(from - step, Replicas{(from.count() + factor - 1) / factor}),
-            std::max(from + step, Replicas{from.count() * factor})};
 }
 
 }  // namespace dynaplan::plan::pipeline

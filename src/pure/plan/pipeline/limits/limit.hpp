@@ -15,8 +15,6 @@ struct Limited {
     std::optional<SafetyResult> safety{};
 };
 
-// The lowest and highest count that one decision may set.
-[[nodiscard]] std::pair<Replicas, Replicas> step_range(Replicas from, const PlannerConfig&);
 void clamp_to(Limited&, Replicas, ClampStage, Reason);
 // The step size and the minimum, without the maximum and the budgets.
 // `at_once` is ordered in one step. `can_wake`: a request would bring the role back from zero; empty if no
