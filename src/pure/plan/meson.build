@@ -11,8 +11,8 @@ plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'class
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/budget.cpp', 'classic/replica_need.cpp', 'classic/signal.cpp', 'classic/throughput_pass.cpp', 'classic/vote.cpp')
 
-plan_sources += files('pipeline/pipeline.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_limits.cpp', 'pipeline/pipeline_state.cpp',
-  'pipeline/tune.cpp')
+plan_sources += files('pipeline/beliefs.cpp', 'pipeline/pipeline.cpp', 'pipeline/pipeline_facts.cpp', 'pipeline/pipeline_limits.cpp',
+  'pipeline/pipeline_state.cpp', 'pipeline/tune.cpp')
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp', 'pipeline/measure/meter_latency.cpp',
   'pipeline/measure/meter_pools.cpp', 'pipeline/measure/meter_survey.cpp', 'pipeline/measure/pool_speeds.cpp',

@@ -28,7 +28,7 @@ concept Archived = !std::is_same_v<T, Replicas> && requires(T & value, StoredNum
 };
 
 // A name is a path of classes, each with the position of the field in its `archive`, from 0:
-// "RoleState.2/CapacityStage.13/ErrorBudget.0". A time is 1 now, and falls to 0 within a day. Plain integers
+// "RoleBeliefs.2/CapacityStage.1". A time is 1 now, and falls to 0 within a day. Plain integers
 // are counters and indexes, and are left out.
 class StoredNumbers {
 public:

@@ -224,23 +224,15 @@ void Pipeline::estimate_elsewhere(const PerRole<Facts>& facts,
 }
 
 void Pipeline::follow_pools(const RoleStages& stages) {
-    RoleState& s = state(stages.facts.tick.role);
+    RoleBeliefs& s = state(stages.facts.tick.role);
     const Market& market = stages.facts.market;
     const MixProposal& proposal = stages.pooled.proposal;
     if (!stages.allocated.mixed) s.mix.commit(market, {stages.limited.result.replicas}, proposal);
     const PoolIndex next = MixStage::next_reference(market, proposal.plan, s.meter.pools().reference());
     if (!next || stages.allocated.closed || market.advises) return;
-    const double capacity = market.offers[*next].level * market.offers[*next].pace;
-    s.mix.change_unit(capacity);
-    s.demand.scale(s.meter.set_reference(market.pools[*next].index));
-    if (capacity == 1.0) return;
-    s.tuner.scale(1.0 / capacity);
-    // These remember counts in the old unit.
-    s.stabilize = {};
-    s.bound = {};
-    s.unheard = {};
-    s.lasting = {};
-    growth_.drop_trial();
+    adapt({.role = s.role,
+           .load_factor = s.meter.set_reference(market.pools[*next].index),
+           .new_unit = market.offers[*next].level * market.offers[*next].pace});
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -9,13 +9,10 @@
 #include <utility>
 
 #include "plan/pipeline/batch/batch_stage.hpp"
+#include "plan/pipeline/beliefs.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
 #include "plan/pipeline/explain/target_options.hpp"
 #include "plan/pipeline/facts/absence_watch.hpp"
-#include "plan/pipeline/facts/breach_watch.hpp"
-#include "plan/pipeline/facts/capacity.hpp"
-#include "plan/pipeline/facts/lasting_need.hpp"
-#include "plan/pipeline/facts/unheard_step.hpp"
 #include "plan/pipeline/facts/unseen_ttft.hpp"
 #include "plan/pipeline/facts/wake_watch.hpp"
 #include "plan/pipeline/tune.hpp"
@@ -86,35 +83,8 @@ public:
     void archive(PolicySection, Archive&);
 
 private:
-    struct RoleState {
-        RoleState(const PlannerConfig& config, Role role, double step_s)
-            : meter{config, role}, demand{step_s} {
-            mix.configure(config, role);
-        }
-        Meter meter;
-        DemandStage demand;
-        CapacityStage capacity;
-        BreachWatch breach;
-        StabilizeStage stabilize;
-        MixStage mix;
-        GrowthBound bound;
-        UnheardStep unheard;
-        LastingNeed lasting;
-        SpareStage spare;
-        PrefixCacheWatch cache;
-        LossRecord losses;
-        backtest::Tuner tuner;
-        double ranks = 1.0;
-        bool refused = false;  // a budget or the maximum stopped the last order
-        template <class Archive>
-        void archive(Archive& a) {
-            a(meter, demand, capacity, breach, stabilize, ranks);
-            a.added(refused);
-            a.added(mix, bound, tuner, unheard, lasting, spare, cache, losses);
-        }
-    };
-    [[nodiscard]] RoleState& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
-    [[nodiscard]] const RoleState& state(Role role) const {
+    [[nodiscard]] RoleBeliefs& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
+    [[nodiscard]] const RoleBeliefs& state(Role role) const {
         return role == Role::prefill ? prefill_ : decode_;
     }
 
@@ -180,6 +150,9 @@ private:
     void end_left_out_period(TimePoint now);
     [[nodiscard]] std::optional<Seconds> left_out_for(TimePoint now) const;
 
+    template <class Archive>
+    void archive_policy(Archive&);
+    void adapt(const Change&);
     void scale_load(Role, double factor, bool by_batch_limit = false);
     void apply_targets();
 
@@ -187,8 +160,8 @@ private:
     std::span<const Role> roles_;  // of the mode, prefill first
     double step_s_;
     PerRole<Capabilities> capabilities_;
-    RoleState prefill_;
-    RoleState decode_;
+    RoleBeliefs prefill_;
+    RoleBeliefs decode_;
     TrafficAdvisor traffic_;
     std::optional<TimePoint> measured_at_;  // the end of the last measuring interval
     std::optional<TimePoint> window_at_;    // the end of the last throughput window
@@ -203,22 +176,26 @@ private:
     AbsenceWatch absence_;
     WakeWatch wake_;
     UnseenTtft unseen_;
-    std::optional<std::pair<TimePoint, TimePoint>> left_out_;  // by an operator; it has not ended yet
+    std::optional<Period> left_out_;  // by an operator; it has not ended yet
     Surveyed surveyed_;
 };
 
 template <class Archive>
 void Pipeline::archive(PolicySection section, Archive& a) {
-    Dropped<Role> gone;
     switch (section) {
         case PolicySection::models: return a(prefill_.meter.model(), decode_.meter.model());
         case PolicySection::forecasts: return a(traffic_.forecast());
-        case PolicySection::policy:
-            a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
-              acknowledged_after_, ttft_audit_, itl_audit_);
-            return a.added(evidence_, gone, wake_.empty_at, unseen_.calm_s, unseen_.seconds, growth_,
-                           wake_.stalled_since, absence_.absence, wake_.source_awaited_s, left_out_, batch_);
+        case PolicySection::policy: return archive_policy(a);
     }
+}
+
+template <class Archive>
+void Pipeline::archive_policy(Archive& a) {
+    Dropped<Role> gone;
+    a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
+      acknowledged_after_, ttft_audit_, itl_audit_);
+    a.added(evidence_, gone, wake_.empty_at, unseen_.calm_s, unseen_.seconds, growth_, wake_.stalled_since,
+            absence_.absence, wake_.source_awaited_s, left_out_, batch_);
 }
 
 }  // namespace dynaplan::plan::pipeline

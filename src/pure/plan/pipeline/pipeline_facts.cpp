@@ -85,7 +85,7 @@ PerRole<Facts> Pipeline::find_facts(const ScheduledTick& scheduled, const TickIn
     });
     PerRole<Growth> growth = check_growth(measured, misses, interval);
     return for_roles([&](Role role) {
-        RoleState& own = state(role);
+        RoleBeliefs& own = state(role);
         Facts facts = facts_of(std::move(measured[role]), misses[role], std::move(growth[role]),
                                last_needs[role], batch_.deadline_need(role));
         if (config_.enable_load_scaling) facts.unheard = own.unheard.run(facts, own.meter.cost().averaged);
@@ -98,7 +98,7 @@ PerRole<Facts> Pipeline::find_facts(const ScheduledTick& scheduled, const TickIn
 
 Measurement Pipeline::estimate(Reports reports, const TickInput& in) {
     const RoleTick& tick = reports.tick;
-    RoleState& own = state(tick.role);
+    RoleBeliefs& own = state(tick.role);
     TrafficAdvice traffic = advice(tick.role);
     traffic.arrivals = traffic.arrivals || (requested(in) && tick.counted_replicas == Replicas{0});
     const Demand demand = own.demand.run(tick, traffic, config_);
@@ -122,7 +122,7 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Repo
     PerRole<Work> work;
     if (closes) {
         for (const Role role : roles_) {
-            RoleState& s = state(role);
+            RoleBeliefs& s = state(role);
             const bool follows_prefill = role == Role::decode && config_.mode == Mode::disagg;
             work[role] =
                 s.meter.close(elapsed, follows_prefill ? std::optional{work.prefill.requests} : std::nullopt);
@@ -142,7 +142,7 @@ std::optional<PerRole<Work>> Pipeline::measure(const TickInput& in, PerRole<Repo
     const double released =
         std::max(0.0, -work.prefill.held_back - work.decode.held_back) + growth_.released();
     for (const Role role : roles_) {
-        RoleState& s = state(role);
+        RoleBeliefs& s = state(role);
         RoleTick& tick = reports[role].tick = tick_of(role, in, reports[role].market);
         tick.released = released;
         tick.backlog_share = std::clamp(ratio(-upstream_requests, work.prefill.requests), 0.0, 1.0);
@@ -170,7 +170,7 @@ TrafficAdvice Pipeline::advice(Role role) const {
 }
 
 RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
-    RoleState& s = state(role);
+    RoleBeliefs& s = state(role);
     const WorkerCounts counts = in.worker_counts.value_or(WorkerCounts{});
     s.ranks = in.ranks[role].value_or(s.ranks);
     RoleTick tick;

@@ -202,7 +202,7 @@ void Pipeline::explain_pools(const TickStages& stages, const TickInput& in, Tick
 Limited Pipeline::bound_growth(Limited limited, std::optional<Replicas> scheduled, const Facts& facts) {
     const RoleTick& tick = facts.tick;
     const Demand& demand = facts.demand;
-    RoleState& role = state(tick.role);
+    RoleBeliefs& role = state(tick.role);
     if (demand.measured || demand.traffic.floor || facts.last_need) {
         const Observation recent = growth_.recent();
         // What traffic readings count is a measured load too, and so is the history of an earlier release.

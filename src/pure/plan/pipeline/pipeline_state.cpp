@@ -42,12 +42,11 @@ void Pipeline::apply_targets() {
 }
 
 void Pipeline::scale_load(Role role, double factor, bool by_batch_limit) {
-    state(role).demand.scale(factor);
-    state(role).tuner.scale(factor);
-    state(role).cache.scale(factor);
-    if (config_.scale_down_window <= Seconds{0.0}) state(role).stabilize.scale(factor);
-    growth_.scale(role, factor, by_batch_limit);
-    batch_.scale(role, factor);
+    if (factor == 1.0) return;
+    adapt({.role = role,
+           .load_factor = factor,
+           .by_batch_limit = by_batch_limit,
+           .window_is_set = config_.scale_down_window > Seconds{0.0}});
 }
 
 void Pipeline::reconfigure(const PlannerConfig& config) {
@@ -94,34 +93,19 @@ void Pipeline::resume() {
     resumed_ = true;
     ordered_at_.reset();
     wake_.source_awaited_s = 0.0;
-    evidence_.resume();
-    growth_.resume();
-    batch_.resume();
-    for (const Role role : roles_) {
-        state(role).meter.resume();
-
-        state(role).stabilize.resume();
-        state(role).unheard.resume();
-    }
+    for (const Role role : roles_) adapt({.role = role, .restarted = true});
 }
 
 // An operator takes load out of what the policy has learned. The fleet is still sized for that load while it
 // lasts.
 void Pipeline::forget_load(const LoadForgotten& order, TimePoint now) {
     if (!order.from || !order.until) {
-        for (const Role role : roles_) {
-            state(role).tuner = {};
-            state(role).losses = {};
-            state(role).cache.forget_collapse();
-        }
+        for (const Role role : roles_) adapt({.role = role, .forgets = true});
         return;
     }
     if (*order.from < measured_at_) {
-        for (const Role role : roles_) {
-            state(role).tuner.leave_out(seconds_of(*order.from), seconds_of(*order.until));
-            state(role).losses.forget(*order.from, *order.until);
-            state(role).cache.forget_collapse();
-        }
+        for (const Role role : roles_)
+            adapt({.role = role, .forgets = true, .forgotten = Period{*order.from, *order.until}});
         leave_out_of_patterns(*order.from, std::min(*order.until, now), now);
     }
     if (*order.until <= now) return;
