@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "backtest/doubling_wait.hpp"
+
 namespace dynaplan::backtest {
 
 namespace {
@@ -14,8 +16,8 @@ constexpr double most_share = 0.9;               // an engine at its limit meets
 constexpr double untried_share = 0.3;            // a step that is too far then costs only a few requests
 constexpr double untried_pace = 0.25;            // beyond that; a small fleet can take no smaller step
 constexpr double most_overspent = 2.0;           // times the plan; an outage is then paid off within a day
-constexpr double first_wait_s = 6.0 * 3600.0;    // after a breach
-constexpr double longest_wait_s = 48.0 * 3600.0;
+// After a breach, before headroom is given up again.
+constexpr DoublingWait breach_wait{.first_s = 6.0 * 3600.0, .longest_s = 48.0 * 3600.0};
 constexpr double trying_s = 600.0;  // queues and batches settle many times
 constexpr double memory_s = 86400.0;
 
@@ -30,7 +32,7 @@ void Relief::add(const Outcomes& outcomes, double seconds, double error_budget) 
     wait_s_ *= std::sqrt(kept);
     waiting_s_ = std::max(0.0, waiting_s_ - seconds);
     if (outcomes.breach) {
-        if (share_ > 0.0) waiting_s_ = wait_s_ = std::clamp(2.0 * wait_s_, first_wait_s, longest_wait_s);
+        if (share_ > 0.0) waiting_s_ = wait_s_ = breach_wait.after(wait_s_);
         share_ = tried_ = used_ = 0.0;
     }
 

@@ -4,13 +4,15 @@
 #include <cmath>
 #include <utility>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
 constexpr double most_in_flight = 1e9;
-constexpr Seconds shortest_distrust{60.0};  // a gateway restarts within this time
-constexpr Seconds longest_distrust{3600.0};
+// A gateway restarts within the first wait.
+constexpr DoublingWait distrust_wait{.first_s = 60.0, .longest_s = 3600.0};
 constexpr double rate_window_s = 600.0;
 
 }  // namespace
@@ -72,9 +74,8 @@ void Dispatcher::measure(double requests, double seconds_each, double elapsed_s)
 bool Dispatcher::uses_lease() const { return unused_s < rate_window_s / 2.0; }
 
 void Dispatcher::distrust(TimePoint now) {
-    const bool again = distrusted_until > now - longest_distrust;
-    distrusted_for =
-        again ? std::clamp(2.0 * distrusted_for, shortest_distrust, longest_distrust) : shortest_distrust;
+    const bool again = distrusted_until > now - Seconds{distrust_wait.longest_s};
+    distrusted_for = Seconds{distrust_wait.after(again ? distrusted_for.count() : 0.0)};
     distrusted_until = now + distrusted_for;
     granted = closed_granted = 0.0;
     limit = told = 0;

@@ -10,8 +10,7 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double young_gain = 0.5;  // of an interval, until the speed is known
-constexpr double longest_wait_s = 86400.0;
+constexpr double young_gain = 0.5;             // of an interval, until the speed is known
 constexpr double changed_model_factor = 1.25;  // refits change the time of one pass by less
 constexpr double max_slowdown = 100.0;         // bounds what a broken report can do, in both directions
 constexpr double unequal_speed_factor = 1.15;  // closer speeds do not show what the router does
@@ -75,7 +74,7 @@ void PoolSpeeds::learn_speeds() {
         if (!measured(pool)) continue;
         if (std::exchange(pool.idle_s, 0.0) > pool.wait_s) {
             pool.relearning = PoolSpeed::convincing_intervals;
-            pool.wait_s = std::min(2.0 * pool.wait_s, longest_wait_s);
+            pool.wait_s = PoolSpeed::probe_wait.after(pool.wait_s);
         }
         const double gain =
             pool.current() ? 1.0 / std::min(PoolSpeed::settled_intervals, pool.intervals) : young_gain;
@@ -93,7 +92,7 @@ void PoolSpeeds::learn_speeds() {
 void PoolSpeeds::age(double elapsed, const model::FleetPassModel& model) {
     if (std::ranges::none_of(pools_, measured)) return;
     for (PoolSpeed& pool : pools_) {
-        if (pool.running_s > PoolSpeed::first_wait_s) pool.wait_s = PoolSpeed::first_wait_s;
+        if (pool.running_s > PoolSpeed::probe_wait.first_s) pool.wait_s = PoolSpeed::probe_wait.first_s;
         if (!measured(pool) && pool.known()) pool.idle_s += elapsed;
         const double modelled = model.predict(std::nullopt, pool.pass);
         if (measured(pool)) pool.modelled_s = modelled;

@@ -10,6 +10,7 @@
 
 #include "model/pass_model.hpp"
 #include "plan/fleet/pool_fleets.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 #include "plan/pipeline/measure/slot_limit.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -18,8 +19,9 @@ struct PoolSpeed {
     static constexpr double convincing_intervals = 9.0;  // the warm-up of a new engine has faded by then
 
     static constexpr double settled_intervals = 60.0;  // the memory of a known speed
-    static constexpr double first_wait_s = 3600.0;     // a probe costs a few minutes of one replica
-    static constexpr double least_absence_s = 60.0;    // a shorter one is a pause between requests
+                                                       // A probe costs a few minutes of one replica.
+    static constexpr DoublingWait probe_wait{.first_s = 3600.0, .longest_s = 86400.0};
+    static constexpr double least_absence_s = 60.0;  // a shorter one is a pause between requests
 
     [[nodiscard]] bool known() const { return intervals >= convincing_intervals; }
     // The speed is due for another probe, or that has not ended.
@@ -32,16 +34,16 @@ struct PoolSpeed {
     double intervals = 0.0;  // in which it was measured
     EngineLimits limits;
     SlotLimit slots;
-    double running_s = 0.0;        // since it last had no engine
-    double ranks = 0.0;            // engines of a replica; 0 while none has reported
-    double request_load = 0.0;     // engine-seconds at its own limit; 0 while it is unknown
-    bool too_slow = false;         // even an idle engine misses a target
-    double idle_s = 0.0;           // while only other pools were measured
-    double wait_s = first_wait_s;  // doubles with each probe
-    double relearning = 0.0;       // intervals that are left
-    double least_slowdown = 0.0;   // since it has been known
-    model::PassShape pass;         // the last one
-    double modelled_s = 0.0;       // the model's time for it, which `slowdown` refers to
+    double running_s = 0.0;     // since it last had no engine
+    double ranks = 0.0;         // engines of a replica; 0 while none has reported
+    double request_load = 0.0;  // engine-seconds at its own limit; 0 while it is unknown
+    bool too_slow = false;      // even an idle engine misses a target
+    double idle_s = 0.0;        // while only other pools were measured
+    double wait_s = probe_wait.first_s;
+    double relearning = 0.0;      // intervals that are left
+    double least_slowdown = 0.0;  // since it has been known
+    model::PassShape pass;        // the last one
+    double modelled_s = 0.0;      // the model's time for it, which `slowdown` refers to
     // Sums of the open interval.
     double seconds = 0.0;
     double predicted = 0.0;

@@ -3,10 +3,12 @@
 // limit.
 #pragma once
 
+#include "backtest/doubling_wait.hpp"
 #include "forecast/load/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
+using backtest::DoublingWait;
 using forecast::level_window_s;
 using forecast::negligible_load;
 using forecast::swing_window_s;

@@ -10,11 +10,11 @@ constexpr double least_computed_share = 0.02;  // bounds what the hits can be wo
 constexpr double step_fails_within_s = 600.0;  // caches have turned over by then
 constexpr double collapse_s = 45.0;            // a cluster of new sessions passes sooner
 constexpr double calm_window_s = 600.0;
-constexpr double fallen_factor = 1.3;          // on the computed share; it varies less by chance
-constexpr double telling_share = 0.1;          // of the replicas; a smaller step is half hidden by noise
-constexpr double doubt_s = 2.0 * 3600.0;       // in which an untested risk fades
-constexpr double first_wait_s = 2.0 * 3600.0;  // each test can cost some startup times of misses
-constexpr double longest_wait_s = 86400.0;
+constexpr double fallen_factor = 1.3;     // on the computed share; it varies less by chance
+constexpr double telling_share = 0.1;     // of the replicas; a smaller step is half hidden by noise
+constexpr double doubt_s = 2.0 * 3600.0;  // in which an untested risk fades
+// After a collapse. Each test of fewer replicas can cost some startup times of misses.
+constexpr DoublingWait test_wait{.first_s = 2.0 * 3600.0, .longest_s = 86400.0};
 constexpr double same_load_factor = 1.25;  // the load of a minute varies this much
 
 double saved_load(const Cost& cost, const Demand& demand) {
@@ -58,11 +58,10 @@ void PrefixCacheWatch::follow_step(const Work& work, const Cost& cost, const Rol
 
 void PrefixCacheWatch::note_collapse(double bare_load, Replicas for_bare_load, const RoleTick& tick) {
     const Replicas enough = step_ && step_->ordered ? step_->from : tick.ready + Replicas{1};
-    collapse_ =
-        CacheCollapse{.enough = enough,
-                      .load = bare_load,
-                      .rescue = std::min(for_bare_load, std::max(enough, tick.ready + tick.ready)),
-                      .wait_s = collapse_ ? std::min(2.0 * collapse_->wait_s, longest_wait_s) : first_wait_s};
+    collapse_ = CacheCollapse{.enough = enough,
+                              .load = bare_load,
+                              .rescue = std::min(for_bare_load, std::max(enough, tick.ready + tick.ready)),
+                              .wait_s = test_wait.after(collapse_ ? collapse_->wait_s : 0.0)};
     risk_ = 1.0;
 }
 

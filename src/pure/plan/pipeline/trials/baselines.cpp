@@ -2,13 +2,15 @@
 
 #include <algorithm>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
 constexpr Seconds peak_span{1200.0};  // a symptom that comes and goes keeps its baseline through such a pause
-constexpr Seconds first_wait{600.0};  // a wrong verdict costs this much of a shortage
-constexpr Seconds longest_wait{14400.0};  // by then the trials cost next to nothing
+// A wrong verdict costs the first wait of a shortage. At the longest, the trials cost next to nothing.
+constexpr DoublingWait trial_wait{.first_s = 600.0, .longest_s = 14400.0};
 
 }  // namespace
 
@@ -18,7 +20,7 @@ void Baselines::follow(const Levels& now, const Levels& tolerated, TimePoint at)
     for (const Symptom s : all_symptoms)
         level_[s] = peak_[s] > tolerated[s] ? std::min(level_[s], peak_[s]) : 0.0;
     for (Wait& wait : waits_) {
-        if (at > wait.until + longest_wait) wait = {};
+        if (at > wait.until + Seconds{trial_wait.longest_s}) wait = {};
     }
     peak_ = {};
     peak_since_ = at;
@@ -30,7 +32,7 @@ void Baselines::set(Symptom symptom, double level) {
 }
 
 void Wait::extend(TimePoint now, double seen_level) {
-    length = std::clamp(2.0 * length, first_wait, longest_wait);
+    length = Seconds{trial_wait.after(length.count())};
     until = now + length;
     level = std::max(level, seen_level);
 }

@@ -7,6 +7,7 @@
 #include <cmath>
 
 #include "core/archive.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -17,7 +18,7 @@ public:
         constexpr double least_share = 0.02;  // a limit far below one request per engine is no limit
         if (utilization < least_share) return;
         if (!reached_at(utilization)) wait_s_ = 0.0;  // this is another limit
-        if (proved) wait_s_ = std::max(wait_s_, first_wait_s);
+        if (proved) wait_s_ = std::max(wait_s_, test_wait.first_s);
         share_ = std::min(utilization, 1.0);
         age_s_ = 0.0;
         load_ = std::max(load_, load);
@@ -25,9 +26,8 @@ public:
     // A symptom has returned as the utilization rose. If that ends a test, the next wait is twice as
     // long.
     void confirm() {
-        constexpr double longest_wait_s = 7200.0;  // a limit that was lifted costs replicas for this long
         if (age_s_ <= wait_s_) return;
-        wait_s_ = std::clamp(2.0 * wait_s_, first_wait_s, longest_wait_s);
+        wait_s_ = test_wait.after(wait_s_);
         age_s_ = 0.0;
     }
     // The symptom has another cause. The share rises from now on, and nothing confirms it.
@@ -51,7 +51,7 @@ public:
     void scale(double factor, bool takes_over) {
         if (takes_over && share() >= 1.0) *this = {};
         if (takes_over && factor < 1.0) {  // the tests that it has passed were those of another share
-            wait_s_ = std::min(wait_s_, first_wait_s);
+            wait_s_ = std::min(wait_s_, test_wait.first_s);
             age_s_ = std::min(age_s_, wait_s_);
         }
         if ((share_ < 1.0 || takes_over) && factor > 0.0) share_ = std::min(1.0, share_ * factor);
@@ -62,7 +62,7 @@ public:
 
     // The utilization at which a trial has found it; 0 if there is none, or it has been forgotten.
     [[nodiscard]] double found_at() const { return share_ < 1.0 && load_ > 0.0 ? share_ : 0.0; }
-    [[nodiscard]] bool has_passed_a_test() const { return wait_s_ > first_wait_s; }
+    [[nodiscard]] bool has_passed_a_test() const { return wait_s_ > test_wait.first_s; }
     [[nodiscard]] bool reached_at(double utilization) const {
         constexpr double at_limit_share = 0.93;  // a few intervals at one limit vary less
         return found_at() > 0.0 && utilization >= at_limit_share * share_;
@@ -82,7 +82,8 @@ public:
     }
 
 private:
-    static constexpr double first_wait_s = 1800.0;  // each test costs a start-up time of misses
+    // Each test costs a start-up time of misses. A limit that was lifted costs replicas for the longest wait.
+    static constexpr DoublingWait test_wait{.first_s = 1800.0, .longest_s = 7200.0};
 
     // It rises slowly at first, so that a real limit is passed only by a little.
     [[nodiscard]] double share() const {
