@@ -3,6 +3,7 @@
 #include <numeric>
 #include <utility>
 
+#include "plan/pipeline/measure/guess.hpp"
 #include "plan/pipeline/pipeline.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -58,10 +59,10 @@ constexpr double saturated_share = 0.75;  // of the ready engines; twice this ha
 
 // The load of the requests that are rejected, or that add to a queue in front of the engines.
 double unserved_load(const RoleTick& tick, const Observation& recent) {
-    constexpr double max_factor = 3.0;  // on the ready engines; floods and broken gauges count more
     const double rps = (recent.rejected + std::max(0.0, recent.queue_growth) * recent.seconds) /
                        std::max(recent.seconds, swing_window_s);
-    const double most = tick.ready > Replicas{0} ? max_factor * tick.ready_engines() : most_replicas;
+    const double most =
+        tick.ready > Replicas{0} ? (flood_factor - 1.0) * tick.ready_engines() : most_replicas;
     return std::min(rps * tick.request_load, most);
 }
 

@@ -1,5 +1,7 @@
 #include "plan/pipeline/tune.hpp"
 
+#include "plan/pipeline/measure/guess.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -45,9 +47,8 @@ double missed_share(const Misses& misses, Role role, const PlannerConfig& config
 
 // Full engines see only a part of a burst. A minimum for that part would be paid for, and miss the next one.
 double offered_load(const Demand& demand, double rejected) {
-    constexpr double most_rejected = 0.75;  // more is a flood, or the retries of the same requests
     if (!demand.overloaded || !(rejected > 0.0)) return demand.arrived;
-    return std::max(demand.arrived, demand.served / (1.0 - std::min(rejected, most_rejected)));
+    return std::max(demand.arrived, demand.served / std::max(1.0 - rejected, 1.0 / flood_factor));
 }
 
 backtest::Outcomes outcomes_of(const Facts& facts, double missed, const PlannerConfig& config) {

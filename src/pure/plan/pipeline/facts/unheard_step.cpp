@@ -2,12 +2,13 @@
 
 #include <algorithm>
 
+#include "plan/pipeline/measure/guess.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
 constexpr Seconds lasting_silence{10.0};  // a planner that was stalled has heard its engines again by then
-constexpr double silent_growth = 1.5;     // on the ready engines, where nothing shows how much is missing
 constexpr Seconds measuring_time{30.0};   // the load has spread to new replicas
 constexpr Seconds latest_page{300.0};     // of a new replica, if any comes
 constexpr double risen_factor = 1.15;     // on the load; more than its noise
@@ -20,14 +21,15 @@ Replicas UnheardStep::wish(const Measurement& m) const {
     if (silent_since_ && m.demand.busy && tick.now - *silent_since_ >= lasting_silence) {
         // Bounded by what was measured, so that the steps of several outages do not add up.
         const Replicas last = needed(m.demand.last_heard);
-        return std::min(tick.replicas_for(silent_growth * tick.ready_engines()), last + last);
+        return std::min(tick.replicas_for((1.0 + blind_step_share) * tick.ready_engines()),
+                        most_on_a_guess(last));
     }
     if (!(m.demand.doubt.implied > 0.0)) return Replicas{0};
     // The silent replicas may also serve nothing, and then each needs one in its place.
     const Replicas silent =
         tick.ready - tick.replicas_for(static_cast<double>(tick.fleet.engines) * tick.engine_weight);
     return std::min({needed(m.demand.forecast_with(m.demand.doubt.implied)),
-                     needed(m.demand.forecast) + std::max(silent, Replicas{0}), tick.ready + tick.ready});
+                     needed(m.demand.forecast) + std::max(silent, Replicas{0}), most_on_a_guess(tick.ready)});
 }
 
 UnheardNeed UnheardStep::follow(Step& step, const Measurement& m) {

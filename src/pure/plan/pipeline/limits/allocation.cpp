@@ -1,5 +1,7 @@
 #include "plan/pipeline/limits/allocation.hpp"
 
+#include "plan/pipeline/measure/guess.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -38,7 +40,8 @@ Needs needs_of(const Facts& facts, const Recommendation& recommended) {
     }
     if (is_unknown) return facts.load_needs;
     // Far above what its engines serve, a role's load is inferred from queues, and too rough to rank by.
-    Replicas present = std::min(*facts.load_needs.present, tick.ready + std::max(tick.ready, Replicas{2}));
+    Replicas present =
+        std::min(*facts.load_needs.present, std::max(most_on_a_guess(tick.ready), tick.ready + Replicas{2}));
     Replicas forecast = *facts.load_needs.forecast;
     // A role without a replica stops the other one too.
     present = std::max({present, recommended.scheduled.value_or(present), facts.deadline.urgent,

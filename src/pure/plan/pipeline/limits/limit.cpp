@@ -1,5 +1,7 @@
 #include "plan/pipeline/limits/limit.hpp"
 
+#include "plan/pipeline/measure/guess.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -40,7 +42,7 @@ Limited limit_role(const Held& held, std::optional<Replicas> at_once, std::optio
     const Replicas lowest = step_range(tick.desired(), config).first;
     // A capacity that is only guessed gets one doubling, which shows whether the guess was right.
     const Replicas doubled =
-        std::max({tick.desired(), tick.ready + tick.ready + tick.unavailable, Replicas{2}});
+        std::max({tick.desired(), most_on_a_guess(tick.ready) + tick.unavailable, Replicas{2}});
     const Replicas step =
         std::min(step_range(known, config).second, facts.capacity.guessed ? doubled : Replicas{INT64_MAX});
     const Replicas highest = std::max(step, at_once ? *at_once + tick.unavailable : Replicas{0});

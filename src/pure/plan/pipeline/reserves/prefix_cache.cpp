@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "plan/pipeline/measure/guess.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -58,10 +60,11 @@ void PrefixCacheWatch::follow_step(const Work& work, const Cost& cost, const Rol
 
 void PrefixCacheWatch::note_collapse(double bare_load, Replicas for_bare_load, const RoleTick& tick) {
     const Replicas enough = step_ && step_->ordered ? step_->from : tick.ready + Replicas{1};
-    collapse_ = CacheCollapse{.enough = enough,
-                              .load = bare_load,
-                              .rescue = std::min(for_bare_load, std::max(enough, tick.ready + tick.ready)),
-                              .wait_s = test_wait.after(collapse_ ? collapse_->wait_s : 0.0)};
+    collapse_ =
+        CacheCollapse{.enough = enough,
+                      .load = bare_load,
+                      .rescue = std::min(for_bare_load, std::max(enough, most_on_a_guess(tick.ready))),
+                      .wait_s = test_wait.after(collapse_ ? collapse_->wait_s : 0.0)};
     risk_ = 1.0;
 }
 

@@ -1,16 +1,15 @@
 // What a trial orders.
 #include "plan/pipeline/trials/growth_check.hpp"
 
+#include "plan/pipeline/measure/guess.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double blind_growth_share = 0.5;  // where nothing shows how much is missing
-constexpr double hot_growth_factor = 6.0;   // times the late share; doubling halves the load of a hot engine
+constexpr double hot_growth_factor = 6.0;  // times the late share; doubling halves the load of a hot engine
 constexpr double max_headroom_factor = 1.15;  // the need adds the rest, once the replicas have helped
-constexpr double max_reading_share = 1.0;     // a count that the engines contradict at most doubles them
-constexpr double max_growth_factor = 4.0;     // retries and floods inflate a count more,
-constexpr Replicas small_trial{8};            // but a small role that is full may need this many more
+constexpr Replicas small_trial{8};            // a small role that is full may need this many more
 constexpr double min_queue_drain_s = 30.0;    // a faster drain orders replicas that come too late for it
 constexpr double retry_growth_share = 0.33;   // of the ready replicas; enough to show an effect
 constexpr double max_work_factor = 2.0;       // on the replicas for all the work, served or not
@@ -45,23 +44,23 @@ double GrowthCheck::shortfall(Roles roles) const {
 
     const double counted =
         ratio(unserved_rps(), served_rps) +
-        std::min(ratio(queue_drain_rps(*roles.front().tick), served_rps), blind_growth_share);
+        std::min(ratio(queue_drain_rps(*roles.front().tick), served_rps), blind_step_share);
     const double unread = excess(Symptom::traffic_count);
     // A router that overloads one engine moves only a share of its requests to new replicas.
     const auto hot =
         std::ranges::find_if(roles, [](const GrowthInput& r) { return r.tick->fleet.hot.has_value(); });
     const bool late = trial_->symptom == Symptom::late_requests;
-    double guessed =
-        std::min(excess(late ? Symptom::late_requests : Symptom::saturation), blind_growth_share);
+    double guessed = std::min(excess(late ? Symptom::late_requests : Symptom::saturation), blind_step_share);
     if (late && hot != roles.end()) {
         // Spare replicas are not doubled.
         const double needed = ratio(hot->demand->served, hot->tick->ready_engines());
         guessed = std::min(hot_growth_factor * level_now(Symptom::late_requests),
-                           std::clamp(needed, blind_growth_share, 1.0));
+                           std::clamp(needed, blind_step_share, 1.0));
     }
     if (late && trial_->seconds < late_patience_s) guessed = 0.0;
-    return std::max(
-        {counted, guessed, std::min(ratio(unread, 1.0 - unread, max_reading_share), max_reading_share)});
+    // The engines contradict that count of requests.
+    const double most = most_on_a_guess(1.0) - 1.0;
+    return std::max({counted, guessed, std::min(ratio(unread, 1.0 - unread, most), most)});
 }
 
 // The engines that serve the missing work too. A suspect role is taken to be at its limit now.
@@ -76,7 +75,7 @@ double GrowthCheck::engines_to_cure(const GrowthInput& r, Roles roles) const {
     double load = (suspect ? r.usable_engines() : r.demand->served) * (1.0 + missing);
     if (empty) {
         const double rps = unserved_rps();
-        load = (rps + std::min(queue_drain_rps(tick), blind_growth_share * rps)) * tick.request_load;
+        load = (rps + std::min(queue_drain_rps(tick), blind_step_share * rps)) * tick.request_load;
     }
     const double headroom = trial.symptom == Symptom::late_requests ? 1.0 : max_headroom_factor;
     double engines = std::min(capacity.engines_for(load), headroom * load / capacity.usable_share);
@@ -94,7 +93,7 @@ Replicas GrowthCheck::largest_order(const GrowthInput& r, Roles roles) const {
     const double engines = static_cast<double>(ready.count()) * tick.ranks;
     if (ready == Replicas{0}) return small_trial;
     const bool retry = baselines_.wait(trial_->symptom).level > 0.0 && !is_news(trial_->symptom, roles);
-    Replicas by_size = tick.replicas_for((retry ? 1.0 + retry_growth_share : max_growth_factor) * engines);
+    Replicas by_size = tick.replicas_for((retry ? 1.0 + retry_growth_share : flood_factor) * engines);
     if (r.overloaded()) by_size = std::max(by_size, ready + small_trial);
     // Nothing counts the work that these hide, and the role's work says nothing about its hottest engine.
     if (!r.demand->measured || tick.fleet.breach || tick.fleet.hot || trial_->symptom == Symptom::saturation)
