@@ -9,7 +9,6 @@ namespace {
 
 constexpr double min_step_share = 0.85;  // of a measuring interval; a tick this early is jitter
 constexpr int max_replaced = 8;  // or as many as are ready; more overdue replicas point to a full cluster
-constexpr double max_startup_s = 3600.0;  // no forecast reaches further
 
 Needs needs_of_load(const Demand& demand, const Capacity& capacity, const RoleTick& tick) {
     const std::optional<Replicas> floor = demand.traffic.floor;
@@ -195,7 +194,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
     tick.ranks = s.ranks;
     tick.tuning = s.tuner.tuning();
     if (tick.tuning) tick.tuning->left_out_for = left_out_for(in.now);
-    tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{max_startup_s});
+    tick.startup = std::min(in.startup.value_or(config_.startup_time), Seconds{longest_startup_s});
     tick.lead = in.startup_expected;
     tick.restraint = restraint;
     if (!config_.pools.empty()) {
@@ -204,7 +203,7 @@ RoleTick Pipeline::tick_of(Role role, const TickInput& in, Market& market) {
         if (has_choice(in)) tick = mixed;
     }
     // One tick may come too late, and the next covers a start that takes a little longer.
-    tick.lead = std::min(tick.lead, Seconds{max_startup_s}) + 2.0 * config_.load_adjustment_interval;
+    tick.lead = std::min(tick.lead, Seconds{longest_startup_s}) + 2.0 * config_.load_adjustment_interval;
     if (tick.rules.has(Rule::late_acknowledgement))
         tick.blocked = std::min(acknowledged_after_.value_or(tick.startup), tick.startup);
     tick.schedule = in.schedule;

@@ -3,14 +3,14 @@
 #include <utility>
 
 #include "plan/pipeline/batch/leases.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr Seconds absence{300.0};       // a dispatcher restarts within this time, and keeps its deadline
-constexpr double recent_fade_s = 15.0;  // the level of the load has followed a jump by then
-constexpr double most_requests = 1e9;
+constexpr Seconds absence{300.0};            // a dispatcher restarts within this time, and keeps its deadline
+constexpr double recent_fade_s = 15.0;       // the level of the load has followed a jump by then
 constexpr double unheard_share = 0.4;        // of the heard load; with more, misses could go unnoticed
 constexpr double first_requests = 2.0;       // of a lease, or one for each engine
 constexpr double longest_closure_s = 900.0;  // a breach or a scale-down is over by then

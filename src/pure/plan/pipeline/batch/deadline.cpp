@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "plan/pipeline/batch/quiet_hours.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -15,9 +16,8 @@ constexpr double least_working_s = 120.0;
 }  // namespace
 
 double working_time_s(double left_s, double request_s, double startup_s) {
-    constexpr double last_request_factor = 4.0;  // on the mean time of one
     return std::max(least_working_s,
-                    (1.0 - slack_share) * left_s - 2.0 * startup_s - last_request_factor * request_s);
+                    (1.0 - slack_share) * left_s - 2.0 * startup_s - long_request_factor * request_s);
 }
 
 void BacklogLoad::add(const Dispatcher& d, const RequestPrice& price, const RoleTick& tick) {

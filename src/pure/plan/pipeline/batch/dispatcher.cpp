@@ -10,23 +10,20 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double most_in_flight = 1e9;
 // A gateway restarts within the first wait.
 constexpr DoublingWait distrust_wait{.first_s = 60.0, .longest_s = 3600.0};
-constexpr double rate_window_s = 600.0;
 
 }  // namespace
 
 // After a limit has fallen, the requests above it have this long to end. Few take four times their mean.
 Seconds Dispatcher::grace() const {
-    constexpr double long_request_factor = 4.0;
     constexpr double longest_s = 1800.0;
     return 2.0 * BatchReported::lease_time + Seconds{std::min(long_request_factor * request_s, longest_s)};
 }
 
 void Dispatcher::report(const BatchReported& e, TimePoint now) {
     const double before = granted_at(now);
-    const double count = std::min(static_cast<double>(e.in_flight), most_in_flight);
+    const double count = std::min(static_cast<double>(e.in_flight), most_requests);
     excess = std::max(0.0, excess - std::max(0.0, static_cast<double>(in_flight) - count));
     // Within its limit, it replaces each request that ends, so its count does not show that.
     if (count <= static_cast<double>(told))
@@ -66,12 +63,12 @@ Dispatcher::Held Dispatcher::close(TimePoint now) {
 void Dispatcher::measure(double requests, double seconds_each, double elapsed_s) {
     constexpr double full_share = 0.9;  // of a limit; the rest are between two requests
     request_s = seconds_each;
-    measured_s = std::min(rate_window_s, measured_s + elapsed_s);
+    measured_s = std::min(usual_window_s, measured_s + elapsed_s);
     if (measured_s > 0.0) rps += (requests - rps * elapsed_s) / std::max(measured_s, elapsed_s);
     unused_s = granted >= full_share * static_cast<double>(told) ? 0.0 : unused_s + elapsed_s;
 }
 
-bool Dispatcher::uses_lease() const { return unused_s < rate_window_s / 2.0; }
+bool Dispatcher::uses_lease() const { return unused_s < usual_window_s / 2.0; }
 
 void Dispatcher::distrust(TimePoint now) {
     const bool again = distrusted_until > now - Seconds{distrust_wait.longest_s};

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <numeric>
 
+#include "plan/pipeline/measure/scales.hpp"
 #include "plan/pipeline/measure/work.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -37,18 +38,17 @@ std::vector<double> fair_shares(std::span<const LeaseWish> wishes) {
 }  // namespace
 
 std::vector<std::int64_t> divide_spare(std::span<const LeaseWish> wishes) {
-    constexpr double rounding = 1e-6;
     const std::vector<double> shares = fair_shares(wishes);
     double free = 1.0;
     for (const LeaseWish& wish : wishes) free -= ratio(wish.held, wish.whole);
     std::vector<std::int64_t> limits;
     limits.reserve(wishes.size());
-    double carried = 0.0;  // what rounding has taken from the earlier ones
+    double carried = 0.0;  // what rounding_error has taken from the earlier ones
     for (std::size_t i = 0; i < wishes.size(); ++i) {
         const LeaseWish& wish = wishes[i];
         const double offered = (shares[i] + carried) * wish.whole;
         const double limit = std::floor(
-            std::min({offered, wish.wanted, wish.held + std::max(0.0, free) * wish.whole}) + rounding);
+            std::min({offered, wish.wanted, wish.held + std::max(0.0, free) * wish.whole}) + rounding_error);
         carried = ratio(std::clamp(offered - limit, 0.0, 1.0), wish.whole, carried);
         free -= ratio(std::max(0.0, limit - wish.held), wish.whole);
         limits.push_back(std::llround(limit));

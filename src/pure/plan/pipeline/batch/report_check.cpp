@@ -1,5 +1,7 @@
 #include "plan/pipeline/batch/report_check.hpp"
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 bool ReportCheck::measure(const ReportedWork& work) {
@@ -22,10 +24,9 @@ void ReportCheck::follow_leases(bool open, bool for_scale_down) {
 }
 
 bool ReportCheck::exceeds_engines() {
-    constexpr double proof_s = 20.0;
     const bool impossible = exceeds(last_.granted_requests, last_.requests);
     impossible_s_ = impossible ? impossible_s_ + last_.elapsed_s : 0.0;
-    return impossible_s_ >= proof_s;
+    return impossible_s_ >= swing_window_s;
 }
 
 // When their requests end, the engines must have less to do. Once, a burst can hide that.

@@ -4,8 +4,7 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double min_backlog_drain_s = 30.0;  // a faster drain orders replicas that come too late for it
-constexpr double max_backlog_share = 0.5;     // of the need; the backlog is gone before more could help
+constexpr double max_backlog_share = 0.5;  // of the need; the backlog is gone before more could help
 
 // An order includes the engines that work off the backlog within two start-up times, less the time for which
 // it blocks the next order. Queued requests cannot move, so only what every engine has counts.
@@ -15,7 +14,7 @@ Replicas with_backlog(const Demand& demand, const Capacity& capacity, const Role
         (demand.measured ? (demand.load - tick.ready_engines()) * tick.startup.count() : 0.0);
     if (backlog <= 0.0 || !tick.rules.has(Rule::backlog_replicas)) return Replicas{0};
     const double base = std::max(tick.ready_engines(), capacity.engines_for(demand.load));
-    const double drain_s = std::max(min_backlog_drain_s, (2.0 * tick.startup - tick.blocked).count());
+    const double drain_s = std::max(min_drain_s, (2.0 * tick.startup - tick.blocked).count());
     const double extra = std::min({backlog / drain_s, max_backlog_share * base, tick.ready_engines()});
     return tick.replicas_for(base + extra - tick.ranks / 2.0);
 }

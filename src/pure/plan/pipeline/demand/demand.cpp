@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "backtest/tuner.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -12,14 +13,11 @@ using forecast::LoadSeries;
 using forecast::plausible;
 
 constexpr double busy_load = 0.3;  // of an engine; a jump that fills an idler one is less likely than a fault
-constexpr std::size_t min_steps = 3;      // the fewest that show noise
-constexpr double gone_load_factor = 1.5;  // a load this far below the earlier one is another situation
-constexpr double min_saturated_s = 20.0;  // batches absorb a shorter peak
-constexpr double filling_s = 40.0;        // a few requests long
+constexpr std::size_t min_steps = 3;   // the fewest that show noise
+constexpr double filling_s = 40.0;     // a few requests long
 constexpr double let_in_share = 0.25;  // of a queue that has gone; the engines' count of it is this uncertain
 constexpr double capacity_error = 0.025;  // of the load; it remains however exact the forecast is
 constexpr double max_margin_share = 1.0;  // of the forecast; a larger rise is a jump
-constexpr double first_margin_s = 120.0;  // the margin builds up, since a few intervals misjudge the noise
 
 // Of the engines' time. The rest is jitter, and must be less than the headroom that a large fleet plans for.
 double flat_out_share(double engines) {
@@ -152,9 +150,9 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
         const bool flat_out =
             !fleet.hot && cost.throughput_load(work) >= flat_out_share(engines) * engines * work.elapsed;
         saturated_s_ = flat_out && fleet.backlog.most <= 0.0 ? saturated_s_ + work.elapsed : 0.0;
-        if (fleet.in_flight.pinned()) saturated_s_ = std::max(saturated_s_, min_saturated_s);
+        if (fleet.in_flight.pinned()) saturated_s_ = std::max(saturated_s_, swing_window_s);
         hidden_for_s_ =
-            saturated_s_ >= min_saturated_s ? horizon_s(tick) + level_window_s : hidden_for_s_ - work.elapsed;
+            saturated_s_ >= swing_window_s ? horizon_s(tick) + level_window_s : hidden_for_s_ - work.elapsed;
     }
     const double load = std::clamp(arrivals.load / work.elapsed, -tick.ready_engines(), most_replicas);
     const double kept = retained(work.elapsed, config.policy.averages_window.count(),
@@ -229,7 +227,7 @@ void DemandStage::forget_load_of_overdue_order(const RoleTick& tick, const Plann
     const double recent =
         std::max(served_, series_.mean(series_.steps_in(config.policy.averages_window.count())));
     const double earlier = series_.mean(series_.steps_in(level_window_s));
-    if (gone_load_factor * recent >= std::min(earlier, tick.ready_engines())) return;
+    if (other_load_factor * recent >= std::min(earlier, tick.ready_engines())) return;
     series_.clear();
     while (series_.size() < min_steps) series_.add(recent);
     error_.interrupt();
@@ -288,7 +286,7 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
     d.tokens_per_s = tokens_per_s_;
     d.busy_share = busy_share_;
     d.request_s = request_s_;
-    d.saturated = saturated_s_ >= min_saturated_s;
+    d.saturated = saturated_s_ >= swing_window_s;
     d.capped = hidden_for_s_ > 0.0 || (tick.fleet.in_flight.level() && !tick.fleet.breach &&
                                        !tick.fleet.hot && 2.0 * served_ >= tick.ready_engines());
     d.measured = tick.fleet.engines > 0 && blind_s_ <= 2.0 * step_s_ && series_.size() >= min_steps;
@@ -344,7 +342,7 @@ void DemandStage::plan_ahead(Demand& d, const RoleTick& tick) const {
         likely > d.load && (patterns_.recurring(horizon) >= likely || likely > trend(d.load, horizon, tick));
     // A role that has to order anyway gets its whole margin.
     const double measured_s = step_s_ * static_cast<double>(series_.size());
-    const double settled = d.load > tick.ready_engines() ? 1.0 : std::min(1.0, measured_s / first_margin_s);
+    const double settled = d.load > tick.ready_engines() ? 1.0 : std::min(1.0, measured_s / level_window_s);
     const double share = tick.rules.part(Rule::margin, settled * d.fixed_margin.value_or(d.tuning.margin));
     // A trend and its margin together stay plausible.
     const double known = recurs ? likely : d.load;

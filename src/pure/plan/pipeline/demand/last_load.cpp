@@ -3,14 +3,15 @@
 #include <algorithm>
 #include <cmath>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr Seconds longest_drain{180.0};        // a peak counts for once to twice this time
-constexpr Seconds oldest_load{24.0 * 3600.0};  // covers a night; the growth limit remembers for longer
-constexpr Seconds notice_lag{60.0};            // the load falls before an inventory shows the cause
-constexpr double remaining_share = 0.5;        // more engines measure the load well enough by their queues
+constexpr Seconds longest_drain{180.0};  // a peak counts for once to twice this time
+constexpr Seconds notice_lag{60.0};      // the load falls before an inventory shows the cause
+constexpr double remaining_share = 0.5;  // more engines measure the load well enough by their queues
 
 }  // namespace
 
@@ -39,7 +40,7 @@ void LastLoad::scale(double factor) {
 }
 
 double LastLoad::need(TimePoint now) const {
-    if (now - at_ > oldest_load) return 0.0;
+    if (now - at_ > Seconds{day_s}) return 0.0;
     return std::min(std::max(older_.need, newer_.need), std::max(older_.most, newer_.most));
 }
 

@@ -78,8 +78,7 @@ struct RoleTick {
     [[nodiscard]] Replicas desired() const { return counted_replicas + unavailable; }
     [[nodiscard]] double ready_engines() const { return static_cast<double>(ready.count()) * ranks; }
     [[nodiscard]] Replicas replicas_for(double engines) const {
-        constexpr double rounding = 1e-6;
-        const double count = std::ceil(engines / ranks - rounding);
+        const double count = std::ceil(engines / ranks - rounding_error);
         return Replicas{count > 0.0 ? static_cast<std::int64_t>(std::min(count, most_replicas)) : 0};
     }
 };

@@ -9,7 +9,6 @@ class BreachWatch {
 public:
     // Call once per tick.
     [[nodiscard]] bool observe(const Demand& demand, const RoleTick& tick) {
-        constexpr double mild_breach_s = 20.0;
         if (!tick.fleet.breach) {
             breach_since_.reset();
             return sudden_ = false;
@@ -18,7 +17,7 @@ public:
         if (begins) breach_since_ = tick.now;
         // A breach that has counted does so until it ends, or a milder moment would cancel its own order.
         sudden_ = (sudden_ && !begins) || (tick.fleet.severe && (begins || !tick.blocks_next_order()));
-        return sudden_ || !demand.measured || tick.now - *breach_since_ >= Seconds{mild_breach_s};
+        return sudden_ || !demand.measured || tick.now - *breach_since_ >= Seconds{swing_window_s};
     }
 
     template <class Archive>

@@ -4,8 +4,6 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double attainment_window_s = 600.0;        // of the estimated attainment
-constexpr double carrying_window_s = 30.0;           // batches and queues settle within this time
 constexpr double carried_memory_s = 3.0 * 86'400.0;  // outlasts a quiet weekend
 
 }  // namespace
@@ -39,12 +37,12 @@ double CapacityStage::measure(const Work& work, double decode_passes, const Dema
     const double missed =
         std::max(requests * std::min(1.0, estimated.ttft + ratio(work.unavoidable_requests, work.requests)),
                  ratio(work.late_decodes + work.unavoidable_decodes, decode_passes));
-    const double kept = std::exp(-work.elapsed / attainment_window_s);
+    const double kept = std::exp(-work.elapsed / usual_window_s);
     missed_ = kept * missed_ + missed;
     requests_ = kept * requests_ + requests;
     const double in_time = tick.fleet.breach ? 0.0 : 1.0 - std::min(1.0, estimated.ttft + estimated.itl);
     carrying_ += (in_time * std::min(1.0, ratio(demand.served, tick.ready_engines())) - carrying_) *
-                 std::min(1.0, work.elapsed / carrying_window_s);
+                 std::min(1.0, work.elapsed / settling_time_s);
     carried_ = std::max(carrying_, carried_ * std::exp(-work.elapsed / carried_memory_s));
     return std::min(1.0, ratio(missed, requests));
 }

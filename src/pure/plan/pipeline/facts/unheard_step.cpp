@@ -9,9 +9,7 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr Seconds lasting_silence{10.0};  // a planner that was stalled has heard its engines again by then
-constexpr Seconds measuring_time{30.0};   // the load has spread to new replicas
 constexpr Seconds latest_page{300.0};     // of a new replica, if any comes
-constexpr double risen_factor = 1.15;     // on the load; more than its noise
 
 }  // namespace
 
@@ -43,8 +41,9 @@ UnheardNeed UnheardStep::follow(Step& step, const Measurement& m) {
         const bool in_vain = waited >= latest_page && step.heard == 0 && tick.desired() <= step.to;
         if (in_vain) return {.enough = step.from};
     }
-    if (waited < measuring_time) return {std::min(step.to, tick.counted_replicas)};
-    if (tick.fleet.engines > step.heard || m.demand.load > risen_factor * step.lowest_load) step_.reset();
+    if (waited < Seconds{settling_time_s}) return {std::min(step.to, tick.counted_replicas)};
+    if (tick.fleet.engines > step.heard || m.demand.load > clear_change_factor * step.lowest_load)
+        step_.reset();
     return {};
 }
 

@@ -14,7 +14,6 @@ struct UnseenTtft {
     // other role.
     void learn(const Facts& entry, bool calm, double decode_s,
                const std::optional<MeasuredOutcomes>& measured, const PlannerConfig& config) {
-        constexpr double unseen_window_s = 120.0;  // of the mean
         constexpr double max_unseen_share = 0.5;  // of the target; routing and KV transfer do not take longer
         const double elapsed = entry.work.elapsed;
         calm_s = calm ? calm_s + elapsed : 0.0;
@@ -23,7 +22,7 @@ struct UnseenTtft {
             seconds = 0.0;
         } else if (measured->ttft && estimate.count > 0.0 && calm_s >= outcome_window_s) {
             const double error = Seconds{*measured->ttft}.count() - estimate.sum / estimate.count;
-            seconds = std::clamp(seconds + error * std::min(1.0, elapsed / unseen_window_s), -decode_s,
+            seconds = std::clamp(seconds + error * std::min(1.0, elapsed / level_window_s), -decode_s,
                                  max_unseen_share * Seconds{config.ttft}.count());
         }
     }

@@ -13,7 +13,6 @@ constexpr Seconds load_memory{30.0 * 3600.0};  // holds yesterday's peak, also i
 constexpr double growth_factor = 2.0;          // covers the margin, a backlog and a trial together
 constexpr Replicas few{3};                     // a small role needs these for the same
 constexpr double near_bound_share = 0.75;      // of the bound; the rest is a step that can show an effect
-constexpr double served_more_factor = 1.15;    // about half of that step; the work of a minute varies less
 constexpr Seconds proof_time{150.0};  // a short pause of a symptom has left the mean of a minute by then
 
 double capacity_with(std::span<const Workload> workloads, Replicas Workload::*count) {
@@ -72,7 +71,7 @@ std::optional<SafetyLimit> keep_serving(std::span<Workload> workloads, double lo
 // which passes for a higher need. The doubt outlasts the queue, as the limits do that were learned meanwhile.
 double GrowthBound::believed(double need, const ServedWork& now, bool queued) {
     const ServedWork before = believed_.value_or(now);
-    const bool grew_in_vain = now.ready > before.ready && now.work <= served_more_factor * before.work &&
+    const bool grew_in_vain = now.ready > before.ready && now.work <= clear_change_factor * before.work &&
                               now.at - before.at <= load_memory;
     doubted_ = grew_in_vain && (queued || doubted_);
     if (doubted_) return std::min(need, static_cast<double>(before.ready.count()));
@@ -93,7 +92,7 @@ void GrowthBound::observe(TimePoint now, double need, Replicas ready, double ser
     if (!near) before_ = {now, ready, served};
     const bool higher =
         before_ && ready > before_->ready &&
-        served > served_more_factor * std::max(before_->work, proved_.value_or(ServedWork{}).work);
+        served > clear_change_factor * std::max(before_->work, proved_.value_or(ServedWork{}).work);
     higher_since_ = higher ? std::optional{higher_since_.value_or(now)} : std::nullopt;
     if (higher_since_ && now - *higher_since_ >= proof_time) proved_ = {now, ready, served};
 }

@@ -2,26 +2,21 @@
 
 #include <utility>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double in_transit_share = 0.15;      // of a batch may be queued only because it has just arrived
-constexpr double full_cache_tolerance = 0.15;  // of the card's KV tokens; room that no request fits into
-constexpr double roomy_cache_factor = 2.0;     // a cache this much larger than its use is not the limit
-constexpr double min_blocked_s = 3.0;     // a queue that lasts this long is no chance cluster of arrivals
-constexpr double max_report_s = 1.0;      // of that time may come from one report
+constexpr double in_transit_share = 0.15;   // of a batch may be queued only because it has just arrived
+constexpr double roomy_cache_factor = 2.0;  // a cache this much larger than its use is not the limit
+constexpr double max_report_s = 1.0;        // of that time may come from one report
 constexpr double still_share = 0.95;      // of that time at one batch size means that the batch stands still
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
 constexpr double cap_valid_s = 6000.0;  // finding it again takes a trial, and larger batches end it at once
-constexpr double longest_expired_s = 86400.0;  // has a daily peak, which would have reached the limit
-constexpr double confirming_s = 15.0;          // at the limit; the top of a batch that varies freely is rarer
+constexpr double confirming_s = 15.0;   // at the limit; the top of a batch that varies freely is rarer
 constexpr double peak_over_mean_sharing = 8.0;  // further prompts of a busy pass, per further one of the mean
-constexpr double idle_batch = 1.0;              // health checks; such time does not age a limit
-constexpr double mean_limit_window_s = 20.0;    // covers several changes of the batch
-constexpr double max_peak_over_mean = 2.0;      // smaller batches are no evidence of a limit
-constexpr double refuting_factor = 2.0;  // a batch this far above the mean limit, without a queue, ends it
 
 }  // namespace
 
@@ -43,7 +38,7 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
     const bool queued = queue.prompts + queue.requests >= 1.0 + in_transit_share * shape.batch;
     if (learned_.sequences > 0.0 && at_limit_share * facts.running > learned_.sequences) valid_s_ /= 2.0;
     if (facts.running == learned_.sequences) reached_s_ += facts.weight * facts.seconds;
-    if (!queued && facts.running > refuting_factor * mean_limit_) mean_limit_ = 0.0;
+    if (!queued && facts.running > max_peak_over_limit * mean_limit_) mean_limit_ = 0.0;
     if (growing || !queued) {
         blocked_s_ = at_peak_s_ = 0.0;
         return;
@@ -53,24 +48,24 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
     const double counted = std::min(seconds, max_report_s);
     blocked_s_ += counted;
     if (facts.running >= peak_.sequences) at_peak_s_ += counted;
-    if (blocked_s_ < min_blocked_s) return;
-    const bool cache_full = std::abs(shape.kv - card.kv_tokens) <= full_cache_tolerance * card.kv_tokens;
+    if (blocked_s_ < chance_queue_s) return;
+    const bool cache_full = std::abs(shape.kv - card.kv_tokens) <= (1.0 - full_batch_share) * card.kv_tokens;
     const bool roomy = roomy_cache_factor * peak_.kv_tokens < card.kv_tokens;
     // A card may overstate the cache, but a scraped engine measures how full it is.
     const bool cache_excluded = roomy && facts.averaged;
     const bool still = !cache_full && at_peak_s_ >= still_share * blocked_s_;
     const auto follow = [&](double& mean, double value) {
-        mean += (value - mean) * (mean > 0.0 ? counted / mean_limit_window_s : 1.0);
+        mean += (value - mean) * (mean > 0.0 ? counted / swing_window_s : 1.0);
         mean_valid_s_ = std::min(mean_valid_s_ + validity_factor * seconds, validity_factor * max_evidence_s);
     };
-    if (!still && !roomy && card.kv_tokens > 0.0 && blocked_s_ >= mean_limit_window_s)
-        follow(mean_kv_, std::max(shape.kv, peak_.kv_tokens / max_peak_over_mean));
+    if (!still && !roomy && card.kv_tokens > 0.0 && blocked_s_ >= swing_window_s)
+        follow(mean_kv_, std::max(shape.kv, peak_.kv_tokens / max_peak_over_limit));
     if (still) {
         learn(&EngineLimits::sequences, peak_.sequences, seconds);
     } else if (!cache_excluded && shape.kv >= at_limit_share * peak_.kv_tokens) {
         learn(&EngineLimits::kv_tokens, peak_.kv_tokens, seconds);
     } else if (roomy) {
-        follow(mean_limit_, std::max({facts.running, shape.batch, peak_.sequences / max_peak_over_mean}));
+        follow(mean_limit_, std::max({facts.running, shape.batch, peak_.sequences / max_peak_over_limit}));
     }
 }
 
@@ -81,7 +76,7 @@ void BatchLimits::learn(double EngineLimits::*which, double limit, double second
     proved_ = true;
     const double by_evidence =
         validity_factor * std::min(valid_s_ / validity_factor + seconds, max_evidence_s);
-    valid_s_ = which == &EngineLimits::sequences ? longest_expired_s : std::max(valid_s_, by_evidence);
+    valid_s_ = which == &EngineLimits::sequences ? day_s : std::max(valid_s_, by_evidence);
 }
 
 void BatchLimits::cap(double sequences) {
@@ -104,7 +99,7 @@ void BatchLimits::close(double elapsed, bool expire) {
     valid_s_ = std::max(0.0, valid_s_ - elapsed);
     // An expired number of slots returns if batches reach it again before any has passed it.
     expired_s_ = valid_s_ <= 0.0 && learned_.sequences > 0.0 ? expired_s_ + elapsed : 0.0;
-    const bool may_return = peak <= learned_.sequences && expired_s_ < longest_expired_s;
+    const bool may_return = peak <= learned_.sequences && expired_s_ < day_s;
     if (valid_s_ <= 0.0) learned_ = {.sequences = may_return ? learned_.sequences : 0.0};
     mean_valid_s_ = mean_limit_ + mean_kv_ > 0.0 ? mean_valid_s_ - elapsed : 0.0;
     if (mean_valid_s_ <= 0.0) mean_limit_ = mean_kv_ = mean_valid_s_ = 0.0;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "plan/pipeline/measure/cost.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -46,8 +47,6 @@ private:
     static constexpr double at_limit_share = 0.95;  // block granularity keeps a full engine below its limit
     static constexpr double max_card_error_factor =
         1.5;  // a card that is exceeded by more describes another engine
-    static constexpr double clearly_lower_factor =
-        1.15;  // a mean limit closer to the slot limit is that limit
 
     void learn(double EngineLimits::*which, double limit, double seconds);
 
@@ -76,9 +75,9 @@ inline EngineLimits BatchLimits::limits(const EngineLimits& card) const {
         return max_card_error_factor * card.*which >= peak_.*which ? std::max(card.*which, least) : 0.0;
     };
     const double slots = limit(&EngineLimits::sequences);
-    const bool by_mean = mean_limit_ > 0.0 && (slots <= 0.0 || clearly_lower_factor * mean_limit_ < slots);
+    const bool by_mean = mean_limit_ > 0.0 && (slots <= 0.0 || clear_change_factor * mean_limit_ < slots);
     const double cache = limit(&EngineLimits::kv_tokens);
-    const bool reserves = mean_kv_ > 0.0 && clearly_lower_factor * mean_kv_ < cache;
+    const bool reserves = mean_kv_ > 0.0 && clear_change_factor * mean_kv_ < cache;
     return {card.pass_tokens, by_mean ? mean_limit_ : slots, reserves ? mean_kv_ : cache, peak_.pass_prompts};
 }
 

@@ -1,6 +1,7 @@
 #include "plan/pipeline/measure/evidence.hpp"
 
 #include "plan/pipeline/measure/risk.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -14,8 +15,6 @@ constexpr double max_itl_excess = 1.1;     // measured over estimated; less come
 constexpr double least_ended_share = 0.5;  // of the requests that started in time; fewer show an earlier time
 constexpr double narrow_requests = 10.0;   // in one bucket show that the ITLs spread less than it does
 constexpr double least_answered = 0.5;     // requests; less is an error of the estimated departures
-
-constexpr double max_count = 1e12;  // keeps sums finite
 
 double bounded_count(double count) { return count > 0.0 ? std::min(count, max_count) : 0.0; }
 

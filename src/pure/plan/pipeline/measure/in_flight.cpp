@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -9,17 +11,14 @@ namespace {
 constexpr double pinned_pass_share = 0.85;    // the other passes fall between two requests
 constexpr double chance_requests = 3.0;       // this few are equal on all engines by chance
 constexpr double benchmark_s = 120.0;         // of varying batches show that clients are not a benchmark
-constexpr double pass_window_s = 20.0;        // of the mean pass time
 constexpr double between_calls_share = 0.02;  // of the requests in flight are between two calls of a client
-constexpr double min_steady_s = 20.0;         // a shorter time with equal requests in flight is chance
 constexpr double min_fixed_s = 60.0;          // of equal requests in flight prove a fixed concurrency,
-constexpr double pass_change_factor = 1.15;   // if the pass time changed this much meanwhile
 constexpr double fixed_memory_s = 3600.0;     // the pass time rarely changes, so proof is rare
 constexpr double max_unsteady_s = 240.0;      // longer than a change in the number of clients
 constexpr double same_rate_share = 0.05;  // far less than such a change of the pass time gives those clients
 constexpr double variance_window_s = 40.0;  // 8 intervals
 
-bool pass_changed(double a, double b) { return std::max(a, b) > pass_change_factor * std::min(a, b); }
+bool pass_changed(double a, double b) { return std::max(a, b) > distinct_pace_factor * std::min(a, b); }
 
 }  // namespace
 
@@ -35,19 +34,19 @@ void InFlight::close(const Work& work, const Cost& cost, double clients, double 
 
     const double requests = ratio(work.decode_time, work.elapsed);
     const double pass = ratio(work.decode_time, work.decodes);
-    pass_s_ += (pass - pass_s_) * std::min(1.0, work.elapsed / pass_window_s);
+    pass_s_ += (pass - pass_s_) * std::min(1.0, work.elapsed / swing_window_s);
     if (std::abs(clients - requests_) >= between_calls_share * requests_) {
         requests_ = clients;
         first_pass_s_ = pass_s_ = pass;
         steady_s_ = -work.elapsed;
     }
     steady_s_ += work.elapsed;
-    unsteady_s_ = steady_s_ > min_steady_s ? 0.0 : unsteady_s_ + work.elapsed;
+    unsteady_s_ = steady_s_ > swing_window_s ? 0.0 : unsteady_s_ + work.elapsed;
     const bool changed = pass_changed(pass_s_, first_pass_s_);
     fixed_for_s_ = changed && steady_s_ >= min_fixed_s ? fixed_memory_s : fixed_for_s_ - work.elapsed;
     if (unsteady_s_ > max_unsteady_s) fixed_for_s_ = 0.0;
     // Clients with a fixed concurrency get tokens faster from faster passes. Others keep their rate.
-    if (steady_s_ > min_steady_s) {
+    if (steady_s_ > swing_window_s) {
         const double rate = ratio(work.decodes, work.elapsed);
         if (pass_changed(pass, settled_pass_s_) && std::abs(rate - settled_rate_) < same_rate_share * rate)
             fixed_for_s_ = 0.0;

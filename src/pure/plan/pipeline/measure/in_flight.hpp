@@ -3,13 +3,12 @@
 #pragma once
 
 #include "plan/pipeline/measure/cost.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 class InFlight {
 public:
-    static constexpr double min_pinned_s = 20.0;  // random arrivals do not keep a batch still for this long
-
     // `held` counts the running and the queued requests of the engine.
     void observe(const PassFacts& facts, double held) {
         if (held == held_before_) passes_at_held_ += facts.weight;
@@ -21,7 +20,7 @@ public:
     void close(const Work&, const Cost&, double clients, double known_cap);
 
     // Requests come and go, but every engine keeps holding the same number: more wait out of sight.
-    [[nodiscard]] bool pinned() const { return pinned_s_ > min_pinned_s; }
+    [[nodiscard]] bool pinned() const { return pinned_s_ > swing_window_s; }
     [[nodiscard]] double held() const { return held_before_; }
     // The KV tokens hardly vary. A router may admit requests by KV usage, but paced clients look the same.
     [[nodiscard]] bool level() const { return kv_variance_ < level_variance_share; }

@@ -17,7 +17,6 @@ constexpr double stall_least_s = 0.25;    // shorter delays are ordinary jitter
 constexpr double assumed_output = 256.0;  // tokens, until a request has been counted
 constexpr double peak_expiry_s = 240.0;   // a stray batch is forgotten within twice this time
 constexpr double least_slowdown = 0.5;    // bounds what an engine that seems fast is trusted with
-constexpr double skewed_share = 1.15;     // of an even share of the requests; more than chance gives
 constexpr double max_skewed_share = 1.5;  // a router that prefers an engine moves on when it is this busy
 constexpr double sticky_share = 2.0;      // more is traffic that sticks to the engine
 constexpr double least_own_share = 0.01;  // of a request's context is not shared
@@ -304,7 +303,7 @@ void Meter::close_engines(const Work& work) {
         if (e.working)
             e.share +=
                 share_gain * (ratio(own, pool != nullptr ? pool->arrivals / pool->working : even) - e.share);
-        e.skewed = (e.hot || e.skewed) && e.share > skewed_share;
+        e.skewed = (e.hot || e.skewed) && e.share > clear_change_factor;
         e.sticky = e.skewed && (e.sticky || e.share > sticky_share);
     }
 }
@@ -462,9 +461,8 @@ void Meter::forget(EngineIndex index) {
 
 // A limit is no engine's own if one has lately run far larger batches.
 void Meter::cap_batches(double sequences) {
-    constexpr double refuting_peak = 2.0;
     const auto refutes = [&](const Engine& e) {
-        return e.batch.peak_sequences() > refuting_peak * sequences;
+        return e.batch.peak_sequences() > max_peak_over_limit * sequences;
     };
     if (std::ranges::any_of(engines_, refutes)) return;
     for (Engine& e : engines_) {

@@ -5,18 +5,16 @@
 
 #include "plan/pipeline/measure/meter.hpp"
 #include "plan/pipeline/measure/prefetch.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double full_batch_share = 0.85;  // of a limit; the rest is room that no request fits into
 constexpr double itl_span_share = 0.4;     // of the output length; a request's ITL is a mean over its passes
 constexpr double min_span_passes = 20.0;   // for a breach; fewer follow single prompts
 constexpr double max_span_passes = 256.0;  // more hide a breach for too long
 constexpr double back_to_back_share = 0.15;  // of a pass; a shorter pause is delivery jitter
-constexpr double severe_pass_factor = 1.15;  // more than one request, or an error of the model, explains
-constexpr double severe_wait_s = 3.0;        // a queue this long is no chance cluster of arrivals
 constexpr double least_overflow = 20.0;      // waiting requests; a shorter queue may exceed a small batch
 constexpr double slow_engine_factor = 1.5;   // worth naming in the explanation
 constexpr double min_hot_s = 20.0;           // a router corrects a shorter imbalance by itself
@@ -116,7 +114,7 @@ inline double Meter::wait(const Backlog& queue, const Engine& e) const {
         l.pass = mixed ? std::max(e.pass_now, ratio(e.decode_time, e.decodes)) : e.pass_now;
     }
     if (e.paused_s > 0.0 && !facts.last.empty()) l.pass = std::max(l.pass, ratio(e.decode_time, e.decodes));
-    l.severe = l.recent_pass > severe_pass_factor * cost_.planned.pass;
+    l.severe = l.recent_pass > distinct_pace_factor * cost_.planned.pass;
     l.breach = l.recent_pass > cost_.planned.pass;
     if (const Backlog queue = dialect_.queue_of(facts); !queue.empty()) {
         const double waiting = wait(queue, e);
@@ -127,7 +125,7 @@ inline double Meter::wait(const Backlog& queue, const Engine& e) const {
         l.backlog = cost_.requests_in(queue.tokens, queue.requests) * cost_.per_waiting;
         l.late = l.ttft > cost_.planned.ttft;
         l.breach = l.breach || overflowing || l.late;
-        l.severe = l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, severe_wait_s);
+        l.severe = l.severe || overflowing || waiting > std::max(2.0 * cost_.planned.ttft, chance_queue_s);
     }
     return l;
 }
@@ -226,7 +224,6 @@ FleetSummary Meter::summarize(std::span<const EngineObservation> reports, TimePo
 // long passes. They are not, if another engine decodes as much and would run the same pass much faster. The
 // oldest is asked, because a new engine has no model of its own.
 std::optional<std::size_t> Meter::newly_slow(std::span<const EngineObservation> reports) const {
-    constexpr double same_traffic_factor = 1.25;
     const auto engine_of = [this](const EngineObservation& report) -> const Engine* {
         const std::size_t i = number_of(report.engine);
         return i < engines_.size() && engines_[i].working && engines_[i].decodes > 0.0 ? &engines_[i]
@@ -251,7 +248,7 @@ std::optional<std::size_t> Meter::newly_slow(std::span<const EngineObservation> 
     if (passes_of(oldest) == 0) return std::nullopt;
     const double elsewhere = pools_.slowdown(own->pool) * model_.predict(oldest.engine, facts->last);
     const bool is_slow = itl_of(*slowest) > slow_engine_factor * itl_of(oldest) &&
-                         own->decodes < same_traffic_factor * engine_of(oldest)->decodes && elsewhere > 0.0 &&
+                         own->decodes < same_load_factor * engine_of(oldest)->decodes && elsewhere > 0.0 &&
                          std::min(own->before[0], own->pass_recent) > slow_engine_factor * elsewhere;
     return is_slow ? std::optional{static_cast<std::size_t>(slowest - reports.begin())} : std::nullopt;
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "plan/pipeline/measure/meter.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -35,20 +36,18 @@ void Meter::close_pools(double elapsed, bool expire) {
     const auto is_anchor = [](const PoolSpeed& pool) { return pool.working > 0.0 && pool.current(); };
     const bool adrift = std::ranges::any_of(pools_.all(), &PoolSpeed::current) &&
                         std::ranges::none_of(pools_.all(), is_anchor);
-    constexpr double left_s = 600.0;  // lost replicas are usually back by then
     const auto best_known = std::ranges::max_element(pools_.all(), {}, &PoolSpeed::intervals);
-    const bool present = best_known != pools_.all().end() && best_known->idle_s <= left_s;
+    const bool present = best_known != pools_.all().end() && best_known->idle_s <= replacement_s;
     pools_.close(elapsed, model_);
     // A pool's speed is measured through the model, so it contains the model's error. Only running beside the
     // pool that gave the earlier samples corrects that. If the pools have never run together, or that pool
     // has left, its samples would not fit the new ones.
-    const bool gone = adrift || (present && best_known->idle_s > left_s);
+    const bool gone = adrift || (present && best_known->idle_s > replacement_s);
     if (gone && std::ranges::any_of(pools_.all(), is_anchor)) model_.drop_samples();
 }
 
 // A pool has the lowest limits of its engines. All engines are then priced as those of the reference pool.
 void Meter::price_as_reference(std::span<EngineTraits> traits) {
-    constexpr double relearn_s = 600.0;  // new engines have shown their limits by then
     const std::span<PoolSpeed> pools = pools_.all();
     std::vector<EngineLimits> lowest(pools.size());
     const auto lower = [](double& limit, double other) {
@@ -64,7 +63,7 @@ void Meter::price_as_reference(std::span<EngineTraits> traits) {
     }
     for (std::size_t i = 0; i < pools.size(); ++i) {
         for (const auto limit : {&EngineLimits::sequences, &EngineLimits::kv_tokens}) {
-            if (lowest[i].*limit > 0.0 || pools[i].running_s > relearn_s)
+            if (lowest[i].*limit > 0.0 || pools[i].running_s > measuring_limit_s)
                 pools[i].limits.*limit = lowest[i].*limit;
         }
         pools[i].limits.pass_tokens = cost_.limits.pass_tokens;

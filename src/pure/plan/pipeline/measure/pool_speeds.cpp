@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "plan/pipeline/measure/scales.hpp"
 #include "plan/pipeline/measure/work.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -13,7 +14,6 @@ namespace {
 constexpr double young_gain = 0.5;             // of an interval, until the speed is known
 constexpr double changed_model_factor = 1.25;  // refits change the time of one pass by less
 constexpr double max_slowdown = 100.0;         // bounds what a broken report can do, in both directions
-constexpr double unequal_speed_factor = 1.15;  // closer speeds do not show what the router does
 constexpr double routing_requests = 2000.0;    // the memory of the routing; leaves an error of 3%
 constexpr double least_routing_requests = 300.0;
 
@@ -113,7 +113,7 @@ void PoolSpeeds::learn_routing() {
         if (fast == nullptr || pool.slowdown < fast->slowdown) fast = &pool;
         if (slow == nullptr || pool.slowdown > slow->slowdown) slow = &pool;
     }
-    if (fast == nullptr || slow->slowdown < unequal_speed_factor * fast->slowdown) return;
+    if (fast == nullptr || slow->slowdown < distinct_pace_factor * fast->slowdown) return;
     // The sums may come from another pair of pools.
     const double spread = slow->slowdown / fast->slowdown;
     if (spread_ >= 1.0) fast_requests_ *= std::pow(spread / spread_, following_);

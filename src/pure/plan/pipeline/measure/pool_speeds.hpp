@@ -20,7 +20,7 @@ struct PoolSpeed {
 
     static constexpr double settled_intervals = 60.0;  // the memory of a known speed
                                                        // A probe costs a few minutes of one replica.
-    static constexpr DoublingWait probe_wait{.first_s = 3600.0, .longest_s = 86400.0};
+    static constexpr DoublingWait probe_wait{.first_s = 3600.0, .longest_s = day_s};
     static constexpr double least_absence_s = 60.0;  // a shorter one is a pause between requests
 
     [[nodiscard]] bool known() const { return intervals >= convincing_intervals; }

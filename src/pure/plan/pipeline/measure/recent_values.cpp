@@ -4,15 +4,14 @@
 #include <cmath>
 
 #include "plan/pipeline/measure/histogram.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
 constexpr double bins_per_doubling = 6.0;
-constexpr double recent_s = 600.0;
 constexpr double fewest_values = 10.0;
-constexpr double most_values = 1e12;      // in one call; keeps the sums finite
 constexpr double forgotten_count = 1e-3;  // less is dropped
 
 double value_at(double position) { return std::exp2(position / bins_per_doubling); }
@@ -25,7 +24,7 @@ double RecentValues::position_of(double value) {
 
 void RecentValues::add(double value, double count) {
     const std::size_t bin = std::min(static_cast<std::size_t>(position_of(value)), bins - 1);
-    if (count > 0.0) counts_[bin] += std::min(count, most_values);
+    if (count > 0.0) counts_[bin] += std::min(count, max_count);
 }
 
 void RecentValues::spread(double low, double high, double count) {
@@ -57,7 +56,7 @@ void RecentValues::add(const LatencyHistogram& histogram) {
 }
 
 void RecentValues::age(double seconds) {
-    const double kept = std::exp(-seconds / recent_s);
+    const double kept = std::exp(-seconds / usual_window_s);
     for (double& count : counts_) count = count > forgotten_count ? kept * count : 0.0;
 }
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -17,7 +19,6 @@ constexpr double unfilled_passes =
 constexpr double roomy_share = 0.75;  // of the KV cache; more may leave no room for a request
 constexpr double long_prompt_share = 0.5;    // of a pass; two such prompts make the next one wait,
 constexpr double long_prompt_weight = 0.25;  // so their queues prove less
-constexpr double idle_batch = 1.0;           // health checks; such time does not age the evidence
 
 }  // namespace
 

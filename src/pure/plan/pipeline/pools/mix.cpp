@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
@@ -19,8 +21,7 @@ constexpr double preference_factor =
     4.0;  // between neighbours in a list without prices; outweighs any discount
 constexpr double last_resort_factor = 1e3;  // times the highest price
 constexpr double ready_rounding = 0.25;     // of a replica, for a count that no order has rounded
-constexpr double loss_startups = 3.0;  // to notice a loss, replace the replicas, and work off the backlog
-constexpr double day_s = 86400.0;
+constexpr double loss_startups = 3.0;      // to notice a loss, replace the replicas, and work off the backlog
 constexpr double probe_factor = 3.0;       // a pool that was hardly seen may be this much faster for each GPU
 constexpr double need_memory_s = 21600.0;  // a move follows the peaks of the load, and not each dip
 constexpr double warm_startup_share = 0.5;  // of the usual start-up time

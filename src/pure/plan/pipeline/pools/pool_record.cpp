@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <cmath>
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double supply_memory_s = 86400.0;  // stock follows the time of day
-constexpr double forgotten_count = 0.3;      // one event counts for a little more than a day
-constexpr Seconds short_memory{1800.0};      // for a pool that is no longer asked
-constexpr Seconds same_loss{60.0};           // replicas that go within this time are one loss
-constexpr double measuring_limit_s = 600.0;  // an engine that gets requests is measured within a minute
+constexpr double forgotten_count = 0.3;  // one event counts for a little more than a day
+constexpr Seconds short_memory{1800.0};  // for a pool that is no longer asked
+constexpr Seconds same_loss{60.0};       // replicas that go within this time are one loss
 
 }  // namespace
 
@@ -38,7 +38,7 @@ void PoolRecord::observe(const PoolFacts& facts, Replicas stuck, bool speed_know
     ready = facts.ready;
     lost = facts.lost;
 
-    const double kept = 1.0 / (1.0 + elapsed / supply_memory_s);
+    const double kept = 1.0 / (1.0 + elapsed / day_s);
     stock_outs *= kept;
     losses *= kept;
     lost_share = at_risk();
@@ -51,7 +51,6 @@ bool PoolRecord::runs_out() const { return stock_outs > forgotten_count; }
 double PoolRecord::at_risk() const { return losses > forgotten_count ? lost_share : 0.0; }
 
 std::optional<double> PoolRecord::losses_per_day() const {
-    constexpr double day_s = 86400.0;
     constexpr double least_used_s = 3600.0;  // a loss in the first minutes is no rate
     return used_s > 0.0 ? std::optional{losses * day_s / std::max(used_s, least_used_s)} : std::nullopt;
 }

@@ -4,17 +4,16 @@
 #include <cmath>
 #include <utility>
 
+#include "plan/pipeline/measure/scales.hpp"
 #include "plan/pipeline/measure/selection.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr Seconds loss_memory{86400.0};
 constexpr std::size_t most_losses = 48;
-constexpr Seconds same_loss{60.0};      // the pods of a node do not all fail at one tick
-constexpr double slowest_starts = 3.0;  // startup times; a replica that is gone for longer is replaced
-constexpr double least_wait_s = 600.0;
+constexpr Seconds same_loss{60.0};       // the pods of a node do not all fail at one tick
+constexpr double slowest_starts = 3.0;   // startup times; a replica that is gone for longer is replaced
 constexpr double harmless_s = 60.0;      // the prior for the misses during a loss
 constexpr double most_lost_share = 0.5;  // the reserve then doubles the fleet
 constexpr double outage_share = 0.75;    // too little of any reserve would survive a larger loss
@@ -29,11 +28,11 @@ void LossRecord::observe(const RoleTick& tick, double missed, bool reserved) {
     if (tick.restraint.ready_unknown) return;
     const double elapsed =
         std::clamp((tick.now - std::exchange(now_, tick.now)).count(), 0.0, same_loss.count());
-    since_ = std::clamp(since_.value_or(now_), now_ - loss_memory, now_);
-    const double kept = losses_.empty() ? 0.0 : std::exp(-elapsed / loss_memory.count());
+    since_ = std::clamp(since_.value_or(now_), now_ - Seconds{day_s}, now_);
+    const double kept = losses_.empty() ? 0.0 : std::exp(-elapsed / day_s);
     bare_s_ *= kept;
     missed_s_ *= kept;
-    const double longest_s = std::max(least_wait_s, slowest_starts * tick.startup.count());
+    const double longest_s = std::max(replacement_s, slowest_starts * tick.startup.count());
     if (missing_ > Replicas{0} && !losses_.empty() && (now_ - losses_.back().at).count() <= longest_s) {
         losses_.back().seconds += elapsed;
         // Behind a reserve, only misses tell something.

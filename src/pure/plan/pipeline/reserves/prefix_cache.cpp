@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "plan/pipeline/measure/guess.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -11,13 +12,11 @@ namespace {
 constexpr double least_computed_share = 0.02;  // bounds what the hits can be worth
 constexpr double step_fails_within_s = 600.0;  // caches have turned over by then
 constexpr double collapse_s = 45.0;            // a cluster of new sessions passes sooner
-constexpr double calm_window_s = 600.0;
-constexpr double fallen_factor = 1.3;     // on the computed share; it varies less by chance
-constexpr double telling_share = 0.1;     // of the replicas; a smaller step is half hidden by noise
-constexpr double doubt_s = 2.0 * 3600.0;  // in which an untested risk fades
+constexpr double fallen_factor = 1.3;          // on the computed share; it varies less by chance
+constexpr double telling_share = 0.1;          // of the replicas; a smaller step is half hidden by noise
+constexpr double doubt_s = 2.0 * 3600.0;       // in which an untested risk fades
 // After a collapse. Each test of fewer replicas can cost some startup times of misses.
-constexpr DoublingWait test_wait{.first_s = 2.0 * 3600.0, .longest_s = 86400.0};
-constexpr double same_load_factor = 1.25;  // the load of a minute varies this much
+constexpr DoublingWait test_wait{.first_s = 2.0 * 3600.0, .longest_s = day_s};
 
 double saved_load(const Cost& cost, const Demand& demand) {
     if (!demand.measured || !cost.known || cost.kind == EngineKind::decode) return 0.0;
@@ -88,7 +87,7 @@ CacheNeed PrefixCacheWatch::run(const Work& work, const Cost& cost, const Demand
     // After a loss or a start, cold caches lower the hit rate at any count.
     const bool count_is_cause = (step_ && step_->ordered) || warming_s_ <= 0.0;
     if (!queue_stands) {
-        calm_s_ = std::min(calm_s_ + work.elapsed, calm_window_s);
+        calm_s_ = std::min(calm_s_ + work.elapsed, usual_window_s);
         calm_computed_ += (cost.computed_share - calm_computed_) * ratio(work.elapsed, calm_s_);
         if (collapse_ && !fallen) collapse_->rescue = Replicas{0};
     } else if (failing_s_ >= collapse_s && count_is_cause && for_bare_load > tick.ready &&

@@ -1,17 +1,17 @@
 // When a trial begins, and which role it suspects.
 #include "plan/pipeline/trials/growth_check.hpp"
 
+#include "plan/pipeline/measure/scales.hpp"
+
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double above_baseline_factor = 1.25;  // a quota's share varies this much with the load
-constexpr double noise_deviations = 3.0;        // a level is tested at every tick
-constexpr double busy_enough_share = 0.5;       // of their time; idler engines hold nothing back
-constexpr double no_pause_share = 0.9;          // of their time; the rest is jitter
-constexpr double nearly_full_share = 0.85;      // of the capacity of a role that has a queue in front
-constexpr double starved_share = 0.25;          // of the capacity
-constexpr double patience_share = 0.25;  // of a wait; a symptom that lasts this long is no short episode
+constexpr double busy_enough_share = 0.5;   // of their time; idler engines hold nothing back
+constexpr double no_pause_share = 0.9;      // of their time; the rest is jitter
+constexpr double nearly_full_share = 0.85;  // of the capacity of a role that has a queue in front
+constexpr double starved_share = 0.25;      // of the capacity
+constexpr double patience_share = 0.25;     // of a wait; a symptom that lasts this long is no short episode
 
 bool counts_requests(Symptom s) { return s == Symptom::rejections || s == Symptom::late_requests; }
 
@@ -46,9 +46,9 @@ bool GrowthCheck::clearly_above(Symptom s, double known) const {
     const double requests =
         counts_requests(s) ? std::max(1.0, window_.mean(outcome_window_s).requests()) : 1.0;
     const double noise =
-        counts_requests(s) || s == Symptom::queue ? noise_deviations * std::sqrt(known / requests) : 0.0;
+        counts_requests(s) || s == Symptom::queue ? symptom_deviations * std::sqrt(known / requests) : 0.0;
     const double one_request = counts_requests(s) ? 1.0 / requests : 0.0;
-    return level > tolerated_[s] + above_baseline_factor * known + noise + one_request;
+    return level > tolerated_[s] + same_load_factor * known + noise + one_request;
 }
 
 bool GrowthCheck::present(Symptom s) const { return clearly_above(s, baselines_[s]); }
@@ -78,7 +78,7 @@ void GrowthCheck::observe(Roles roles, const Observation& interval, const Planne
         lasted_s_[s] =
             std::max(levels[s], minute.level[s]) > tolerated_[s] ? lasted_s_[s] + interval.seconds : 0.0;
         calm = calm && std::max(levels[s], minute.level[s]) <=
-                           std::max(tolerated_[s], above_baseline_factor * baselines_[s]);
+                           std::max(tolerated_[s], same_load_factor * baselines_[s]);
     }
     baselines_.follow(levels, tolerated_, tick.now);
     // The backlog of an overload takes about one more start-up time to go.
@@ -118,7 +118,7 @@ bool GrowthCheck::has_grown(Roles roles) const {
 void GrowthCheck::follow_trial(Roles roles, double seconds) {
     Trial& trial = *trial_;
     trial.seconds += seconds;
-    trial.highest = std::max(trial.highest, window_.mean(onset_window_s).level[trial.symptom]);
+    trial.highest = std::max(trial.highest, window_.mean(swing_window_s).level[trial.symptom]);
     const bool arrived = std::ranges::all_of(roles, [&](const GrowthInput& r) {
         return r.tick->ready >= std::min(trial.target[r.tick->role], r.tick->counted_replicas);
     });
@@ -166,7 +166,7 @@ std::optional<Symptom> GrowthCheck::next_symptom(Roles roles) const {
         if (last.level[s] <= tolerated_[s] || !is_due(s) || came_by_itself(s, roles)) continue;
         if (s == Symptom::late_requests ? late_s_ < late_patience_s : !could_hold_back) continue;
         // A queue that will be gone before a replica can start needs none.
-        const double ahead = window_.mean(onset_window_s).queue_growth * tick.startup.count();
+        const double ahead = window_.mean(swing_window_s).queue_growth * tick.startup.count();
         if (s != Symptom::queue || last.level[s] + ahead > tolerated_[s]) return s;
     }
     if (baselines_[Symptom::late_requests] <= 0.0 && explained_s_ <= 0.0 &&

@@ -129,7 +129,6 @@ public:
 private:
     static constexpr double least_growth_share = 0.15;  // a smaller trial drowns in the noise
     static constexpr double least_evidence_s = 15.0;    // show what kind of symptom it is
-    static constexpr double onset_window_s = 20.0;      // of the rates that size a trial
     static constexpr double late_patience_s = 90.0;     // longer than one incident stays in the window
 
     [[nodiscard]] double level_now(Symptom) const;

@@ -11,8 +11,7 @@ namespace {
 constexpr double spread_steps = 2.0;         // intervals; a router needs this long to use new replicas
 constexpr double least_verdict_steps = 2.5;  // 3 intervals, with their jitter
 constexpr double max_request_s = 180.0;      // old engines stay full until their requests end
-constexpr Seconds refused_after{600.0};      // a trial that gets no replica holds the others this long,
-constexpr Seconds longest_start{3600.0};     // or this long while its replicas are starting
+constexpr Seconds refused_after{600.0};      // a trial that gets no replica holds the others this long
 constexpr Seconds longest_trial{7200.0};     // ends one that cannot be measured, or whose fleet never settles
 constexpr Seconds give_back_time{120.0};     // the default scale-down rate undoes the largest trial by then
 constexpr double lasting_share = 0.5;        // of its level before; a symptom that stays was not cured
@@ -91,8 +90,8 @@ bool GrowthCheck::is_over(Roles roles) const {
     const RoleTick& tick = *roles.front().tick;
     const Seconds age = tick.now - trial.since;
     if (has_grown(roles)) return age > longest_trial || sample_after(roles.front(), roles).complete;
-    if (age >=
-        (any_suspect([](const GrowthInput& r) { return r.starting(); }) ? longest_start : refused_after))
+    if (age >= (any_suspect([](const GrowthInput& r) { return r.starting(); }) ? Seconds{longest_startup_s}
+                                                                               : refused_after))
         return true;
     const bool late = trial.symptom == Symptom::late_requests;
     const bool overloaded = any_suspect(std::mem_fn(&GrowthInput::overloaded));

@@ -19,7 +19,7 @@ bool GrowthCheck::came_by_itself(Symptom symptom, Roles roles) const {
     for (const GrowthInput& r : roles) {
         const Role role = r.tick->role;
         if (r.overloaded() ||
-            limit_[role].reached_at(window_.utilization_with(symptom, role, onset_window_s)))
+            limit_[role].reached_at(window_.utilization_with(symptom, role, swing_window_s)))
             return false;
         explained = explained || limit_explains(symptom, role);
     }
@@ -31,7 +31,7 @@ void GrowthCheck::test_limits(Roles roles, bool calm, double seconds) {
     cured_ = cured_ || calm;
     for (const Symptom s : all_symptoms) {
         if (lasted_s_[s] < least_evidence_s || !present(s) || !came_by_itself(s, roles)) continue;
-        baselines_.wait(s).extend(roles.front().tick->now, window_.mean(onset_window_s).level[s]);
+        baselines_.wait(s).extend(roles.front().tick->now, window_.mean(swing_window_s).level[s]);
         for (const Role role : all_roles) limit_[role].refute();
     }
     for (const GrowthInput& r : roles) {

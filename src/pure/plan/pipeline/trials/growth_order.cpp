@@ -2,6 +2,7 @@
 #include "plan/pipeline/trials/growth_check.hpp"
 
 #include "plan/pipeline/measure/guess.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
@@ -10,7 +11,6 @@ namespace {
 constexpr double hot_growth_factor = 6.0;  // times the late share; doubling halves the load of a hot engine
 constexpr double max_headroom_factor = 1.15;  // the need adds the rest, once the replicas have helped
 constexpr Replicas small_trial{8};            // a small role that is full may need this many more
-constexpr double min_queue_drain_s = 30.0;    // a faster drain orders replicas that come too late for it
 constexpr double retry_growth_share = 0.33;   // of the ready replicas; enough to show an effect
 constexpr double max_work_factor = 2.0;       // on the replicas for all the work, served or not
 constexpr double first_work_factor = 1.5;     // the same for a planner that has only seen the symptom
@@ -22,7 +22,7 @@ constexpr Replicas small_role{4};             // any role may try this many repl
 // Requests per second that do not reach the engines, beyond the baselines.
 double GrowthCheck::unserved_rps() const {
     const Observation last = window_.mean(0.0);
-    const double span = std::min(onset_window_s, trial_->seconds + last.seconds);
+    const double span = std::min(swing_window_s, trial_->seconds + last.seconds);
     const Observation recent = window_.mean(span);
     const double rejected =
         std::max(0.0, recent.rejected - baselines_[Symptom::rejections] * recent.requests());
@@ -32,12 +32,12 @@ double GrowthCheck::unserved_rps() const {
 
 // Works the queue off within one start-up time.
 double GrowthCheck::queue_drain_rps(const RoleTick& tick) const {
-    return excess(Symptom::queue) / std::max(min_queue_drain_s, tick.startup.count());
+    return excess(Symptom::queue) / std::max(min_drain_s, tick.startup.count());
 }
 
 // The work that is missing, over the work that is served.
 double GrowthCheck::shortfall(Roles roles) const {
-    const Observation recent = window_.mean(onset_window_s);
+    const Observation recent = window_.mean(swing_window_s);
     const Observation last = window_.mean(0.0);
     const double served_rps =
         std::max(ratio(recent.served, recent.seconds), ratio(last.served, last.seconds));

@@ -43,8 +43,7 @@ public:
     }
     // The engines have run at this utilization for a minute without the symptom.
     void observe(double utilization) {
-        constexpr double lifted_factor = 1.15;  // utilization varies less at one limit
-        if (utilization > lifted_factor * share_) *this = {};
+        if (utilization > clear_change_factor * share_) *this = {};
     }
     // The same work has become a load that is `factor` times as high. If that is because a batch limit has
     // expired, this limit takes over, so that the role does not drop to the new size at once.
@@ -56,8 +55,7 @@ public:
         }
         if ((share_ < 1.0 || takes_over) && factor > 0.0) share_ = std::min(1.0, share_ * factor);
         load_ *= factor;
-        constexpr double no_limit_share = 0.98;  // the batch limit has taken this one over
-        if (takes_over && share_ > no_limit_share) *this = {};
+        if (takes_over && share_ > full_share) *this = {};
     }
 
     // The utilization at which a trial has found it; 0 if there is none, or it has been forgotten.

@@ -3,22 +3,20 @@
 #include <algorithm>
 #include <cmath>
 
+#include "plan/pipeline/measure/scales.hpp"
 #include "plan/pipeline/measure/work.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double expected_share = 0.5;      // of what the new replicas should have done counts as help
-constexpr double admitted_share = 0.25;     // the same for the share of requests, since clients may retry
-constexpr double verdict_deviations = 3.0;  // from the noise of two samples, which are compared at every tick
-constexpr double work_noise_factor = 1.5;   // work varies more than requests, because lengths differ
-constexpr double as_full_factor = 1.15;     // utilization varies this much at one limit
-constexpr double other_load_factor = 1.5;   // of the work before; a daily wave changes less during a trial
+constexpr double expected_share = 0.5;     // of what the new replicas should have done counts as help
+constexpr double admitted_share = 0.25;    // the same for the share of requests, since clients may retry
+constexpr double work_noise_factor = 1.5;  // work varies more than requests, because lengths differ
 
 // The relative noise of a difference between two counts of random arrivals.
 double noise_between(const TrialSample& before, const TrialSample& after) {
-    return verdict_deviations *
+    return symptom_deviations *
            std::sqrt(1.0 / std::max(1.0, before.requests) + 1.0 / std::max(1.0, after.requests));
 }
 
@@ -34,7 +32,7 @@ bool serves_more_than(double work, const TrialSample& before, const TrialSample&
 
 // While a limit per replica holds requests back, the new replicas are as full as the old ones were.
 bool as_full(const TrialSample& before, const TrialSample& after) {
-    return as_full_factor * std::min(1.0, after.utilization) >= std::min(1.0, before.utilization) &&
+    return clear_change_factor * std::min(1.0, after.utilization) >= std::min(1.0, before.utilization) &&
            !passed_its_limit(before, after);
 }
 
@@ -63,7 +61,7 @@ bool eased(const TrialSample& before, const TrialSample& after, Symptom symptom)
 }  // namespace
 
 bool passed_its_limit(const TrialSample& before, const TrialSample& after) {
-    return std::min(1.0, after.utilization) > as_full_factor * before.utilization;
+    return std::min(1.0, after.utilization) > clear_change_factor * before.utilization;
 }
 
 Verdict verdict_of(const TrialSample& before, const TrialSample& after, const TrialHistory& history) {
