@@ -163,6 +163,22 @@ TEST_CASE("pools: the error budget bounds the load in a pool that keeps losing i
     CHECK(loose_spot > 1.5 * strict_spot);
 }
 
+TEST_CASE("pools: losses that an operator has the planner forget get no cover") {
+    OnCheapPool fleet;
+    for (int i = 0; i < 8; ++i) {
+        fleet.run(600);
+        fleet.pool(0).set_stock(0);
+        fleet.run(300);
+        fleet.pool(0).set_stock(100);
+    }
+    bool is_covered = false;
+    SUBCASE("nothing is forgotten") { is_covered = true; }
+    SUBCASE("everything") { fleet.feed(LoadForgotten{}); }
+    SUBCASE("their period") { fleet.feed(LoadForgotten{at_seconds(1200.0), at_seconds(fleet.now)}); }
+    fleet.run(600);
+    CHECK((fleet.target(1) > 0) == is_covered);
+}
+
 TEST_CASE("pools: a fallback is not given up for one tick when a slower pool returns") {
     for (const double load : {1.05, 1.2, 1.4, 2.1, 2.4}) {
         for (const double price : {3.0, 3.5, 4.0, 5.0}) {

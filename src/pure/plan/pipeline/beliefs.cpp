@@ -52,8 +52,12 @@ private:
             losses = {};
         }
     }
+    void adapt(CapacityStage& capacity) const {
+        if (change_.forgets) capacity.budget() = {};
+    }
     void adapt(PrefixCacheWatch& cache) const {
-        if (!change_.new_unit) cache.scale(change_.load_factor);
+        cache.scale(change_.load_factor);
+        if (change_.recounts()) cache.change_unit(change_.new_unit.value_or(1.0));
         if (change_.forgets) cache.forget_collapse();
     }
     void adapt(MixStage& mix) const {
@@ -81,7 +85,7 @@ private:
         if (change_.restarted) growth.resume();
     }
     void adapt(BatchStage& batch) const {
-        if (!change_.new_unit) batch.scale(change_.role, change_.load_factor);
+        batch.scale(change_.role, change_.load_factor);
         if (change_.restarted) batch.resume();
     }
     void adapt(Evidence& evidence) const {
@@ -89,7 +93,6 @@ private:
     }
 
     // No change concerns these.
-    static void adapt(CapacityStage&) {}
     static void adapt(BreachWatch&) {}
     static void adapt(SpareStage&) {}  // a role with a choice of pools has no spare replicas
     static void adapt(TrafficAdvisor&) {}

@@ -105,6 +105,16 @@ CacheNeed PrefixCacheWatch::run(const Work& work, const Cost& cost, const Demand
 
 void PrefixCacheWatch::hold(double seconds) { risk_ *= std::exp(-seconds / doubt_s); }
 
+// The ready count changes with the unit, and that is no step.
+void PrefixCacheWatch::change_unit(double capacity) {
+    ready_ = Replicas{0};
+    step_.reset();
+    if (!collapse_) return;
+    for (Replicas* count : {&collapse_->enough, &collapse_->rescue})
+        *count = Replicas{std::llround(
+            std::ceil(std::min(ratio(static_cast<double>(count->count()), capacity), most_replicas)))};
+}
+
 void PrefixCacheWatch::scale(double factor) {
     if (collapse_) collapse_->load *= factor;
 }

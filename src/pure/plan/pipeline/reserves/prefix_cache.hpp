@@ -54,6 +54,8 @@ public:
     void forget_collapse() { collapse_.reset(); }
     // The unit of load has changed.
     void scale(double factor);
+    // A replica of the new reference pool has this capacity in those of the old one.
+    void change_unit(double capacity);
 
     template <class Archive>
     void archive(Archive& a) {
