@@ -313,17 +313,17 @@ TEST_CASE("batch: prepaid GPUs") {
 }
 
 TEST_CASE("batch: dispatchers share the spare capacity") {
-    using plan::pipeline::divide_spare;
+    using plan::pipeline::divide_unused;
     using plan::pipeline::LeaseWish;
     using Limits = std::vector<std::int64_t>;
     using Wishes = std::vector<LeaseWish>;
-    CHECK(divide_spare(Wishes{{100, 0, 999}, {10, 0, 999}}) == Limits{50, 5});
-    CHECK(divide_spare(Wishes{{100, 0, 999}, {100, 0, 10}}) == Limits{90, 10});
-    CHECK(divide_spare(Wishes{{100, 0, 999}, {100, 0, 999, 80}}) == Limits{10, 90});
+    CHECK(divide_unused(Wishes{{100, 0, 999}, {10, 0, 999}}) == Limits{50, 5});
+    CHECK(divide_unused(Wishes{{100, 0, 999}, {100, 0, 10}}) == Limits{90, 10});
+    CHECK(divide_unused(Wishes{{100, 0, 999}, {100, 0, 999, 80}}) == Limits{10, 90});
     // The newcomer waits until the other's requests have ended.
-    CHECK(divide_spare(Wishes{{100, 95, 999}, {100, 0, 999}}) == Limits{50, 5});
-    CHECK(divide_spare(Wishes{{0, 7, 999}}) == Limits{0});
-    const Limits many = divide_spare(Wishes(100, {30, 0, 1}));
+    CHECK(divide_unused(Wishes{{100, 95, 999}, {100, 0, 999}}) == Limits{50, 5});
+    CHECK(divide_unused(Wishes{{0, 7, 999}}) == Limits{0});
+    const Limits many = divide_unused(Wishes(100, {30, 0, 1}));
     CHECK(std::accumulate(many.begin(), many.end(), std::int64_t{0}) == 30);
 }
 

@@ -141,7 +141,7 @@ private:
     [[nodiscard]] plan::Claim claim_of(const Team& team) const {
         plan::Claim claim{.replica = HUGE_VAL, .weight = team.weight, .by_weight = true};
         for (std::size_t k = 0; k < team.bids.size(); ++k) {
-            claim.up_to[plan::spare_tier] += std::max(team.has[k], team.wants[k]);
+            claim.up_to[plan::reserve_tier] += std::max(team.has[k], team.wants[k]);
             if (team.wants[k] > team.has[k])
                 claim.replica = std::min(claim.replica, step_of(team.bids[k], team.has[k]));
         }

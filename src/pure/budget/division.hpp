@@ -5,7 +5,7 @@
 //
 // The tiers apply across namespaces. Within a tier, namespaces share by their weights alone, so more
 // deployments get one no more. A namespace's share is what it would get if there were no tiers. Its minimums
-// and schedules have their tiers only within that share, and are spare beyond it.
+// and schedules have their tiers only within that share, and rank as reserve beyond it.
 #pragma once
 
 #include <array>

@@ -39,7 +39,7 @@ std::string_view pool_cause(const PoolResult& pool) {
         case PoolReason::unavailable: return "its replicas stay requested until they can start";
         case PoolReason::leaving: return "its replicas stay until their replacements are ready";
         case PoolReason::bridge: return "it starts sooner than the replicas that will carry the load";
-        case PoolReason::loss_cover: return "it keeps spare capacity in case another pool loses replicas";
+        case PoolReason::loss_cover: return "it keeps a reserve in case another pool loses replicas";
         case PoolReason::loss_limit: return "it loses replicas too often to take more load";
         case PoolReason::probe: return "its speed and start-up time are being measured";
         case PoolReason::minimum: return "that is its minimum";

@@ -7,7 +7,7 @@ const POOL_REASONS = {
   unavailable: 'Its replicas cannot start',
   leaving: 'Stays until its replacements are ready',
   bridge: 'Covers a rise in load until cheaper replicas are ready',
-  loss_cover: 'Spare capacity in case another pool loses replicas',
+  loss_cover: 'A reserve in case another pool loses replicas',
   loss_limit: 'Loses replicas, so it gets no more load',
   probe: 'Runs so that its speed is measured',
   minimum: 'At its minimum',

@@ -39,19 +39,19 @@ double foreign_workers(const Market& market, const TickInput& in, Role role) {
     return static_cast<double>(std::max(Replicas{0}, count).count());
 }
 
-std::vector<Workload> workloads_of(const Market& market, const Counts& target, const TickInput& in,
-                                   const PlannerConfig& config) {
-    std::vector<Workload> workloads;
-    workloads.reserve(target.size());
+std::vector<ReplicaGroup> groups_of(const Market& market, const Counts& target, const TickInput& in,
+                                    const PlannerConfig& config) {
+    std::vector<ReplicaGroup> groups;
+    groups.reserve(target.size());
     for (std::size_t i = 0; i < target.size(); ++i) {
         const PoolView& pool = market.pools[i];
         const Offer& offer = market.offers[i];
         const Replicas most{config.pools[pool.index].max_replicas.value_or(INT64_MAX)};
-        workloads.push_back({in.pools[pool.index].desired, Replicas{pool.ready + pool.disrupted},
-                             Replicas{pool.unready_kept}, std::min(most, pool.granted.value_or(most)),
-                             !pool.is_short, offer.level * offer.pace, offer.takes, Replicas{target[i]}});
+        groups.push_back({in.pools[pool.index].desired, Replicas{pool.ready + pool.disrupted},
+                          Replicas{pool.unready_kept}, std::min(most, pool.granted.value_or(most)),
+                          !pool.is_short, offer.level * offer.pace, offer.takes, Replicas{target[i]}});
     }
-    return workloads;
+    return groups;
 }
 
 constexpr double settled_s = 600.0;       // longer than a trial takes, with giving its replicas back
@@ -66,14 +66,14 @@ double unserved_load(const RoleTick& tick, const Observation& recent) {
     return std::min(rps * tick.request_load, most);
 }
 
-Replicas sum_of(const std::vector<Workload>& workloads) {
-    return std::accumulate(workloads.begin(), workloads.end(), Replicas{0},
-                           [](Replicas sum, const Workload& w) { return sum + w.target; });
+Replicas sum_of(const std::vector<ReplicaGroup>& groups) {
+    return std::accumulate(groups.begin(), groups.end(), Replicas{0},
+                           [](Replicas sum, const ReplicaGroup& g) { return sum + g.target; });
 }
 
-Counts targets_of(const std::vector<Workload>& workloads) {
-    Counts targets(workloads.size());
-    std::ranges::transform(workloads, targets.begin(), [](const Workload& w) { return w.target.count(); });
+Counts targets_of(const std::vector<ReplicaGroup>& groups) {
+    Counts targets(groups.size());
+    std::ranges::transform(groups, targets.begin(), [](const ReplicaGroup& g) { return g.target.count(); });
     return targets;
 }
 
@@ -130,8 +130,8 @@ PerRole<Allocated> Pipeline::allocate_to_roles(PerRole<Allocated> roles, const P
         clamp_to(own.limited, plan.target, clamp_of(reason), reason);
         const Amounts takes{static_cast<double>(plan.gpus.value_or(Gpus{1}).count()),
                             static_cast<double>(plan.watts.value_or(0)), 1.0};
-        own.workloads = {{tick.desired(), tick.ready, tick.restraint.unready_kept,
-                          plan.granted.value_or(Replicas{INT64_MAX}), true, 1.0, takes, plan.target}};
+        own.groups = {{tick.desired(), tick.ready, tick.restraint.unready_kept,
+                       plan.granted.value_or(Replicas{INT64_MAX}), true, 1.0, takes, plan.target}};
     }
     return roles;
 }
@@ -162,7 +162,7 @@ PerRole<Allocated> Pipeline::allocate_to_pools(PerRole<Allocated> roles, const P
         if (own.closed)
             result.proposal.target =
                 counts_of(market, [&](const PoolView& pool) { return in.pools[pool.index].desired.count(); });
-        own.workloads = workloads_of(market, result.proposal.target, in, config_);
+        own.groups = groups_of(market, result.proposal.target, in, config_);
         if (own.closed) continue;
         // The safety limits keep within a pool's grant by themselves, so one that binds does not turn them
         // off.
@@ -190,7 +190,7 @@ void Pipeline::explain_pools(const TickStages& stages, const TickInput& in, Tick
         const auto gpus = [&](Tier tier) {
             return Replicas{std::llround(std::min(own.pooled.gpus.up_to[tier], most_replicas))};
         };
-        result.without_budget[role] = gpus(spare_tier);
+        result.without_budget[role] = gpus(reserve_tier);
         result.needs[role] = {gpus(present_tier), gpus(forecast_tier), Replicas{0},
                               own.allocated.needs.lasting_share};
         result.pool_needs.resize(config_.pools.size());
@@ -242,30 +242,29 @@ Limited Pipeline::bound_growth(Limited limited, std::optional<Replicas> schedule
 
 PerRole<Safe> Pipeline::keep_serving(const PerRole<Facts>& facts, const PerRole<Allocated>& allocated,
                                      const TickInput& in) const {
-    Amounts spare = budget_of(config_);
+    Amounts room = budget_of(config_);
     for (const Role role : roles_) {
-        spare[gpu_resource] += static_cast<double>(in.gpu_credit[role].count());
-        for (const Workload& w : allocated[role].workloads) {
+        room[gpu_resource] += static_cast<double>(in.gpu_credit[role].count());
+        for (const ReplicaGroup& g : allocated[role].groups) {
             for (const Resource r : {gpu_resource, watt_resource})
-                spare[r] -= w.takes[r] * static_cast<double>(w.target.count());
+                room[r] -= g.takes[r] * static_cast<double>(g.target.count());
         }
     }
     return for_roles([&](Role role) {
         const Allocated& own = allocated[role];
         if (own.closed || own.cut_by_budget || (own.mixed && config_.advisory))
-            return Safe{targets_of(own.workloads), {}};
-        std::vector<Workload> workloads = own.workloads;
-        const Replicas proposed = sum_of(workloads);
-        spare[replica_resource] = static_cast<double>(
+            return Safe{targets_of(own.groups), {}};
+        std::vector<ReplicaGroup> groups = own.groups;
+        const Replicas proposed = sum_of(groups);
+        room[replica_resource] = static_cast<double>(
             (facts[role].maximum(config_).value_or(Replicas{INT64_MAX}) - proposed).count());
         const RoleTick& tick = facts[role].tick;
         const Demand& demand = facts[role].demand;
         const bool arrivals = (requested(in) || demand.traffic.arrivals) && !demand.traffic.idle &&
                               !tick.restraint.ready_unknown;
         const double load = demand.traffic.idle ? 0.0 : demand.most() / tick.ranks;
-        const auto limit = pipeline::keep_serving(workloads, load, arrivals, spare);
-        return Safe{targets_of(workloads),
-                    limit ? std::optional{SafetyResult{*limit, proposed}} : std::nullopt};
+        const auto limit = pipeline::keep_serving(groups, load, arrivals, room);
+        return Safe{targets_of(groups), limit ? std::optional{SafetyResult{*limit, proposed}} : std::nullopt};
     });
 }
 
@@ -277,20 +276,20 @@ PerRole<OnNodes> Pipeline::follow_nodes(const PerRole<Facts>& facts, const PerRo
     Amounts left = budget_of(config_);
     const auto use = [&](Role role, Replicas count) {
         for (const Resource r : {gpu_resource, watt_resource})
-            left[r] -= allocated[role].workloads.front().takes[r] * static_cast<double>(count.count());
+            left[r] -= allocated[role].groups.front().takes[r] * static_cast<double>(count.count());
     };
     for (const Role role : roles_) {
         left[gpu_resource] += static_cast<double>(in.gpu_credit[role].count());
         use(role, std::max(allocated[role].limited.without_budget, Replicas{safe[role].targets.front()}));
     }
     return for_roles([&](Role role) {
-        const Workload& workload = allocated[role].workloads.front();
+        const ReplicaGroup& group = allocated[role].groups.front();
         const Replicas decided{safe[role].targets.front()};
         double more = most_replicas;
         for (const Resource r : {gpu_resource, watt_resource}) {
-            if (workload.takes[r] > 0.0) more = std::min(more, std::max(0.0, left[r]) / workload.takes[r]);
+            if (group.takes[r] > 0.0) more = std::min(more, std::max(0.0, left[r]) / group.takes[r]);
         }
-        const Replicas most = std::min({decided + Replicas{static_cast<std::int64_t>(more)}, workload.most,
+        const Replicas most = std::min({decided + Replicas{static_cast<std::int64_t>(more)}, group.most,
                                         facts[role].maximum(config_).value_or(Replicas{INT64_MAX})});
         const Facts& own = facts[role];
         const NodeChoice choice{.desired = own.tick.desired(),

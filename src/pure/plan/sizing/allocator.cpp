@@ -67,7 +67,7 @@ std::vector<double> allocate(double budget, std::span<const Claim> claims, std::
         for (std::size_t i = 0; i < claims.size(); ++i) granted[i] = std::max(granted[i], need_of(claims[i]));
         left -= asked;
     };
-    for (const Tier tier : {minimum_tier, present_tier, forecast_tier, spare_tier}) {
+    for (const Tier tier : {minimum_tier, present_tier, forecast_tier, reserve_tier}) {
         if (tier == present_tier)
             serve([](const Claim& claim) { return std::min(claim.lasting, claim.up_to[present_tier]); });
         serve([tier](const Claim& claim) { return claim.up_to[tier]; });

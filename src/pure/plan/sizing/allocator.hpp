@@ -19,7 +19,7 @@ enum Tier : std::uint8_t {
     minimum_tier,   // and what cannot be given up now
     present_tier,   // the present load, and schedules
     forecast_tier,  // with its margin
-    spare_tier,     // floors, trials, probes, moves, and replicas that wait out a window
+    reserve_tier,   // floors, trials, probes, moves, and replicas that wait out a window
     tier_count,
 };
 
@@ -31,7 +31,7 @@ struct Claim {
     bool by_weight = false;                  // its share follows its weight alone, however much it needs
     double lasting = HUGE_VAL;  // this much of the present tier comes before the rest of any claim's
 
-    [[nodiscard]] double all() const { return up_to[spare_tier]; }
+    [[nodiscard]] double all() const { return up_to[reserve_tier]; }
 };
 
 // What each claim gets. The sum never exceeds the budget.

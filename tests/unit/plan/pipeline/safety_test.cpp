@@ -13,11 +13,11 @@ namespace {
 
 using pipeline::Amounts;
 using pipeline::GrowthBound;
-using pipeline::Workload;
+using pipeline::ReplicaGroup;
 
 constexpr Amounts unlimited{HUGE_VAL, HUGE_VAL, HUGE_VAL};
 
-Workload workload(std::int64_t desired, std::int64_t ready, std::int64_t target) {
+ReplicaGroup group(std::int64_t desired, std::int64_t ready, std::int64_t target) {
     return {.desired = Replicas{desired},
             .ready = Replicas{ready},
             .most = Replicas{100},
@@ -25,8 +25,8 @@ Workload workload(std::int64_t desired, std::int64_t ready, std::int64_t target)
             .target = Replicas{target}};
 }
 
-// The count of one workload after limits 1 and 2.
-std::int64_t kept(Workload one, double load, Amounts spare = unlimited) {
+// The count of one group after limits 1 and 2.
+std::int64_t kept(ReplicaGroup one, double load, Amounts spare = unlimited) {
     const Replicas proposed = one.target;
     const bool changed = pipeline::keep_serving({&one, 1}, load, load > 0.0, spare).has_value();
     CHECK(changed == (one.target != proposed));
@@ -34,20 +34,20 @@ std::int64_t kept(Workload one, double load, Amounts spare = unlimited) {
 }
 
 TEST_CASE("safety: a scale-down keeps the serving replicas that the load needs") {
-    CHECK(kept(workload(10, 10, 7), 6.5) == 7);
-    CHECK(kept(workload(10, 10, 2), 6.5) == 7);
-    CHECK(kept(workload(10, 10, 2), 30.0) == 10);
-    CHECK(kept(workload(10, 4, 4), 6.5) == 4);
-    CHECK(kept(workload(10, 10, 0), 0.0) == 0);
+    CHECK(kept(group(10, 10, 7), 6.5) == 7);
+    CHECK(kept(group(10, 10, 2), 6.5) == 7);
+    CHECK(kept(group(10, 10, 2), 30.0) == 10);
+    CHECK(kept(group(10, 4, 4), 6.5) == 4);
+    CHECK(kept(group(10, 10, 0), 0.0) == 0);
 
-    Workload by_index = workload(4, 3, 3);
+    ReplicaGroup by_index = group(4, 3, 3);
     by_index.unready_kept = Replicas{1};
     CHECK(kept(by_index, 2.5) == 4);
     CHECK(kept(by_index, 1.5) == 3);
 }
 
 TEST_CASE("safety: a maximum and a budget come first") {
-    Workload limited = workload(10, 10, 5);
+    ReplicaGroup limited = group(10, 10, 5);
     CHECK(kept(limited, 8.0, {1.0, HUGE_VAL, HUGE_VAL}) == 6);
     CHECK(kept(limited, 8.0, {HUGE_VAL, HUGE_VAL, 0.0}) == 5);
     limited.most = Replicas{7};
@@ -55,7 +55,7 @@ TEST_CASE("safety: a maximum and a budget come first") {
 }
 
 TEST_CASE("safety: a role that gets requests has a replica in a pool that can start one") {
-    std::array pools{workload(5, 0, 5), workload(0, 0, 0)};
+    std::array pools{group(5, 0, 5), group(0, 0, 0)};
     pools[0].can_start = false;
     Amounts spare = unlimited;
     CHECK_FALSE(keep_serving(pools, 0.0, false, spare));

@@ -66,7 +66,7 @@ TEST_CASE("allocate: no GPU that a claim could use is left, or goes to a lower t
         const Shares granted = allocate(budget, claims);
         CAPTURE(round);
         REQUIRE(std::reduce(granted.begin(), granted.end()) <= budget);
-        for (const Tier tier : {minimum_tier, present_tier, forecast_tier, spare_tier}) {
+        for (const Tier tier : {minimum_tier, present_tier, forecast_tier, reserve_tier}) {
             double elsewhere = budget;  // free, or in a lower tier
             for (std::size_t i = 0; i < claims.size(); ++i)
                 elsewhere -= std::min(granted[i], claims[i].up_to[tier]);

@@ -323,13 +323,13 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
         if (role == Role::prefill) out.prefill_load = out.load;
     }
     const double utilization = ratio(room.decode, outcomes[pricing.roles.back()].staying_engines());
-    // The requests of this price that fill the spare capacity.
+    // The requests of this price that fill the unused capacity.
     const auto whole_of = [&](const std::optional<RequestPrice>& price) {
         double requests = price ? most_requests : 0.0;
         for (const Role role : price ? pricing.roles : std::span<const Role>{}) {
-            const double spare = room[role] - peak_within(price->seconds, *outcomes[role].facts, config);
-            requests = std::min(requests, ratio(std::max(0.0, spare), roles_[role].split.price_factor() *
-                                                                          price->place(role, utilization)));
+            const double unused = room[role] - peak_within(price->seconds, *outcomes[role].facts, config);
+            requests = std::min(requests, ratio(std::max(0.0, unused), roles_[role].split.price_factor() *
+                                                                           price->place(role, utilization)));
         }
         return requests;
     };
@@ -353,7 +353,7 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
                 working_time_s((*d.deadline - tick.now).count(), prices[i]->seconds, tick.startup.count());
         used += ratio(wish.held, wish.whole, wish.held > 0.0 ? 1.0 : 0.0);
     }
-    const std::vector<std::int64_t> limits = divide_spare(wishes);
+    const std::vector<std::int64_t> limits = divide_unused(wishes);
     const double planned_reach = plan_deadlines(prices, outcomes, pricing);
     // While leases stay closed, replicas do not help.
     closed_s_ = out.state == SpareState::open ? 0.0 : closed_s_ + outcomes[entry].facts->work.elapsed;

@@ -1,4 +1,4 @@
-// Batch work in the spare capacity. Dispatchers get leases, and the work within a lease is not load.
+// Batch work in the unused capacity. Dispatchers get leases, and the work within a lease is not load.
 //
 // What that work costs is an estimate. If its error could decide about a replica, the leases end, and the
 // load is measured without them.

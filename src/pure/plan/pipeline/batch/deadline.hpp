@@ -1,7 +1,7 @@
 // How many replicas does a role need so that the backlogs end in time?
 //
-// It orders none until the spare capacity falls short by most of a replica. So it buys as late as it can, and
-// work that ran ahead of time lowers the order. On prepaid GPUs it also takes what the budget has free.
+// It orders none until the unused capacity falls short by most of a replica. So it buys as late as it can,
+// and work that ran ahead of time lowers the order. On prepaid GPUs it also takes what the budget has free.
 #pragma once
 
 #include "plan/pipeline/batch/dispatcher.hpp"

@@ -11,7 +11,7 @@ namespace dynaplan::plan::pipeline {
 
 namespace {
 
-// Shares of the spare capacity.
+// Shares of the unused capacity.
 std::vector<double> fair_shares(std::span<const LeaseWish> wishes) {
     std::vector<double> shares;
     shares.reserve(wishes.size());
@@ -37,7 +37,7 @@ std::vector<double> fair_shares(std::span<const LeaseWish> wishes) {
 
 }  // namespace
 
-std::vector<std::int64_t> divide_spare(std::span<const LeaseWish> wishes) {
+std::vector<std::int64_t> divide_unused(std::span<const LeaseWish> wishes) {
     const std::vector<double> shares = fair_shares(wishes);
     double free = 1.0;
     for (const LeaseWish& wish : wishes) free -= ratio(wish.held, wish.whole);

@@ -1,4 +1,4 @@
-// Divides the spare capacity among dispatchers.
+// Divides the unused capacity among dispatchers.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@ namespace dynaplan::plan::pipeline {
 
 // In requests of the dispatcher's own lengths.
 struct LeaseWish {
-    double whole = 0.0;  // would fill the spare capacity
+    double whole = 0.0;  // would fill the unused capacity
     double held = 0.0;   // are in flight
     double wanted = 0.0;
     double due = 0.0;  // must be in flight to meet its deadline
@@ -17,6 +17,6 @@ struct LeaseWish {
 
 // Deadlines come first, and the rest is shared equally. A limit rises only into what the others have given
 // up.
-[[nodiscard]] std::vector<std::int64_t> divide_spare(std::span<const LeaseWish>);
+[[nodiscard]] std::vector<std::int64_t> divide_unused(std::span<const LeaseWish>);
 
 }  // namespace dynaplan::plan::pipeline

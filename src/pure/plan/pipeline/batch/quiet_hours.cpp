@@ -22,17 +22,17 @@ std::vector<double> hourly_rises(std::span<const float> yesterday, double second
     return loads;
 }
 
-double first_hour_load(std::span<const double> rises, double mean, double spare) {
-    if (mean <= spare) return mean;
+double first_hour_load(std::span<const double> rises, double mean, double unused) {
+    if (mean <= unused) return mean;
     std::vector<double> sorted{rises.begin(), rises.end()};
     std::ranges::sort(sorted);
-    double filled = (mean - spare) * static_cast<double>(sorted.size());
+    double filled = (mean - unused) * static_cast<double>(sorted.size());
     double level = 0.0;
     for (std::size_t hours = 0; hours < sorted.size() && (hours == 0 || sorted[hours] < level); ++hours) {
         filled += sorted[hours];
         level = filled / static_cast<double>(hours + 1);
     }
-    return std::max(0.0, spare + level - rises.front());
+    return std::max(0.0, unused + level - rises.front());
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -10,8 +10,8 @@ namespace dynaplan::plan::pipeline {
 // that is unknown.
 [[nodiscard]] std::vector<double> hourly_rises(std::span<const float> yesterday, double seconds);
 
-// The batch load of the first hour, if all hours must have `mean` on average. Each hour has `spare` anyway,
+// The batch load of the first hour, if all hours must have `mean` on average. Each hour has `unused` anyway,
 // and the rest fills the quietest hours to one level.
-[[nodiscard]] double first_hour_load(std::span<const double> rises, double mean, double spare);
+[[nodiscard]] double first_hour_load(std::span<const double> rises, double mean, double unused);
 
 }  // namespace dynaplan::plan::pipeline

@@ -1,4 +1,4 @@
-// Spare replicas for losses that recur. A loss uses them up, and its replacements refill them.
+// A reserve for losses that recur. A loss uses it up, and its replacements refill it.
 #pragma once
 
 #include "plan/pipeline/claims/claim.hpp"

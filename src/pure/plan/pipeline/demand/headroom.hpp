@@ -1,4 +1,4 @@
-// The spare engines that random arrivals need. An engine at its limit meets the targets only on average.
+// The extra engines that random arrivals need. An engine at its limit meets the targets only on average.
 #pragma once
 
 #include <optional>
@@ -15,7 +15,7 @@ struct Capacity {
     double patience = 0.0;              // prompt service times that a request may wait
     double late_share = 0.0;            // of requests may miss the TTFT target
     double randomness = 1.0;            // 0 for evenly paced arrivals
-    double relief = 0.0;                // the share of the headroom that the attainment has shown to be spare
+    double relief = 0.0;                // the share of the headroom that the attainment does not need
     double usable_share = 1.0;          // of an engine; less where a trial has shown a limit
     double carried = 0.0;               // the highest load that an engine has been seen to serve in time
     bool unreachable = false;

@@ -79,9 +79,9 @@ void write_forecast(const Facts& facts, Stages& s) {
     s.capacity.gain = ratio(demand.fixed_margin.value_or(demand.tuning.margin), demand.error);
     s.tuning = facts.tick.tuning;
     if (!s.tuning || !(facts.losses.share > 0.0)) return;
-    const Replicas spare = facts.with_loss_reserve(demand.load) -
-                           facts.tick.replicas_for(facts.capacity.engines_for(demand.load));
-    s.tuning->loss_reserve = LossReserve{spare, facts.losses.losses, facts.losses.within};
+    const Replicas reserve = facts.with_loss_reserve(demand.load) -
+                             facts.tick.replicas_for(facts.capacity.engines_for(demand.load));
+    s.tuning->loss_reserve = LossReserve{reserve, facts.losses.losses, facts.losses.within};
 }
 
 // A refused scale-down has one reason in decisions and metrics. Its stage tells the cause, unless that is the

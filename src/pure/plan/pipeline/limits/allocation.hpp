@@ -22,11 +22,11 @@ struct Allocated {
     bool closed = false;                // no count may change
     bool cut_by_budget = false;         // or by the maximum
     bool limited_otherwise = false;     // than by the division of max_gpu_budget
-    std::vector<Workload> workloads;    // the role, or each of its pools
+    std::vector<ReplicaGroup> groups;   // the role, or each of its pools
     std::optional<PooledResult> mixed;  // with a choice of pools
 };
 
-// The counts of the workloads after the safety limits.
+// The counts of the groups after the safety limits.
 struct Safe {
     Counts targets;
     std::optional<SafetyResult> change;

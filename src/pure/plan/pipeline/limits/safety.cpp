@@ -15,55 +15,55 @@ constexpr Replicas few{3};                     // a small role needs these for t
 constexpr double near_bound_share = 0.75;      // of the bound; the rest is a step that can show an effect
 constexpr Seconds proof_time{150.0};  // a short pause of a symptom has left the mean of a minute by then
 
-double capacity_with(std::span<const Workload> workloads, Replicas Workload::*count) {
+double capacity_with(std::span<const ReplicaGroup> groups, Replicas ReplicaGroup::*count) {
     double capacity = 0.0;
-    for (const Workload& w : workloads)
-        capacity += w.capacity * static_cast<double>(w.serving_with(w.*count).count());
+    for (const ReplicaGroup& g : groups)
+        capacity += g.capacity * static_cast<double>(g.serving_with(g.*count).count());
     return capacity;
 }
 
 // Returns false if a maximum or a budget has no room.
-bool raise(Workload& workload, Replicas count, Amounts& spare) {
-    Amounts left = spare;
+bool raise(ReplicaGroup& group, Replicas count, Amounts& room) {
+    Amounts left = room;
     for (std::size_t r = 0; r < resource_count; ++r)
-        left[r] -= workload.takes[r] * static_cast<double>((count - workload.target).count());
-    if (count > workload.most || std::ranges::min(left) < 0.0) return false;
-    workload.target = count;
-    spare = left;
+        left[r] -= group.takes[r] * static_cast<double>((count - group.target).count());
+    if (count > group.most || std::ranges::min(left) < 0.0) return false;
+    group.target = count;
+    room = left;
     return true;
 }
 
-bool keep_needed_replicas(std::span<Workload> workloads, double load, Amounts& spare) {
-    const double needed = std::min(load, capacity_with(workloads, &Workload::desired)) - replica_rounding;
+bool keep_needed_replicas(std::span<ReplicaGroup> groups, double load, Amounts& room) {
+    const double needed = std::min(load, capacity_with(groups, &ReplicaGroup::desired)) - replica_rounding;
     bool changed = false;
-    for (Workload& w : workloads) {
-        while (w.serving_with(w.target) < w.serving_with(w.desired) &&
-               capacity_with(workloads, &Workload::target) < needed &&
-               raise(w, std::max(w.target, w.unready_kept) + Replicas{1}, spare))
+    for (ReplicaGroup& g : groups) {
+        while (g.serving_with(g.target) < g.serving_with(g.desired) &&
+               capacity_with(groups, &ReplicaGroup::target) < needed &&
+               raise(g, std::max(g.target, g.unready_kept) + Replicas{1}, room))
             changed = true;
     }
     return changed;
 }
 
-bool start_one_replica(std::span<Workload> workloads, Amounts& spare) {
-    const auto will_serve = [](const Workload& w) {
-        return w.serving_with(w.target) > Replicas{0} || (w.can_start && w.target > Replicas{0});
+bool start_one_replica(std::span<ReplicaGroup> groups, Amounts& room) {
+    const auto will_serve = [](const ReplicaGroup& g) {
+        return g.serving_with(g.target) > Replicas{0} || (g.can_start && g.target > Replicas{0});
     };
-    if (std::ranges::any_of(workloads, will_serve)) return false;
-    return std::ranges::any_of(workloads,
-                               [&](Workload& w) { return w.can_start && raise(w, Replicas{1}, spare); });
+    if (std::ranges::any_of(groups, will_serve)) return false;
+    return std::ranges::any_of(groups,
+                               [&](ReplicaGroup& g) { return g.can_start && raise(g, Replicas{1}, room); });
 }
 
 }  // namespace
 
-Replicas Workload::serving_with(Replicas count) const {
+Replicas ReplicaGroup::serving_with(Replicas count) const {
     return std::clamp(count - unready_kept, Replicas{0}, ready);
 }
 
-std::optional<SafetyLimit> keep_serving(std::span<Workload> workloads, double load, bool requests_arrive,
-                                        Amounts& spare) {
-    if (keep_needed_replicas(workloads, load, spare)) return SafetyLimit::serving_replicas;
-    if (requests_arrive && start_one_replica(workloads, spare)) return SafetyLimit::not_zero;
+std::optional<SafetyLimit> keep_serving(std::span<ReplicaGroup> groups, double load, bool requests_arrive,
+                                        Amounts& room) {
+    if (keep_needed_replicas(groups, load, room)) return SafetyLimit::serving_replicas;
+    if (requests_arrive && start_one_replica(groups, room)) return SafetyLimit::not_zero;
     return std::nullopt;
 }
 

@@ -1,4 +1,4 @@
-// Three limits that know the measured load, the replicas and the workloads, but not why a
+// Three limits that know the measured load, the replicas and their groups, but not why a
 // count was chosen. They also stop faults of the earlier stages that nobody has found yet.
 //
 // 1. No decision removes a serving replica that the present load needs.
@@ -19,7 +19,7 @@
 namespace dynaplan::plan::pipeline {
 
 // A role, or one of its pools.
-struct Workload {
+struct ReplicaGroup {
     Replicas desired{};
     Replicas ready{};
     Replicas unready_kept{};  // a lower count removes a serving replica before these
@@ -32,10 +32,10 @@ struct Workload {
     [[nodiscard]] Replicas serving_with(Replicas count) const;
 };
 
-// Limits 1 and 2. Raises targets as far as `spare` allows, and deducts what that takes. Returns the limit
+// Limits 1 and 2. Raises targets as far as `room` allows, and deducts what that takes. Returns the limit
 // that has changed a target.
-[[nodiscard]] std::optional<SafetyLimit> keep_serving(std::span<Workload>, double load, bool requests_arrive,
-                                                      Amounts& spare);
+[[nodiscard]] std::optional<SafetyLimit> keep_serving(std::span<ReplicaGroup>, double load,
+                                                      bool requests_arrive, Amounts& room);
 
 struct ServedWork {
     TimePoint at{};

@@ -130,7 +130,7 @@ Counts kept_ready(const Market& market, const Counts& plan, const Wanted& wanted
             return capacity_of(offers, kept) >= need && amounts_of(offers, kept)[replica_resource] >= fewest;
         };
         if (suffices()) continue;
-        // The capacity rises with each replica after the first. Most pools have none to spare.
+        // The capacity rises with each replica after the first. Most pools have none to give up.
         std::int64_t too_few = plan[i];
         std::int64_t enough = all;
         while (enough - too_few > 1) {
@@ -168,10 +168,10 @@ void make_way(const Market& market, const Counts& plan, const Wanted& wanted, do
     if ((!makes_room || capacity_of(market.offers, others) < load) &&
         (serving >= wanted.capacity - 1.0 || planned < better_mixture_factor * serving))
         return;
-    const auto spare = static_cast<std::int64_t>(amounts_of(market.offers, ready)[replica_resource] -
-                                                 std::max(1.0, wanted.least[replica_resource]));
+    const auto surplus = static_cast<std::int64_t>(amounts_of(market.offers, ready)[replica_resource] -
+                                                   std::max(1.0, wanted.least[replica_resource]));
     const std::int64_t step = serving < load ? (ready[*leaving] - plan[*leaving] + 1) / 2 : 1;
-    target[*leaving] -= std::max<std::int64_t>(0, std::min(step, spare));
+    target[*leaving] -= std::max<std::int64_t>(0, std::min(step, surplus));
 }
 
 // What the pools without stock are asked for. A fallback adds to an order, which stays until one of the two

@@ -128,7 +128,7 @@ Counts wishes_of(const PooledRole& role, Market market) {
     return wishes;
 }
 
-// While the granted replicas suffice, a wish for others is a move, which is spare.
+// While the granted replicas suffice, a wish for others is a move, which ranks as reserve.
 void add_needs(const PooledRole& role, const Counts& wishes, PooledResult& result) {
     const auto part = [&](std::optional<Replicas> need, std::int64_t count) {
         const double share = ratio(static_cast<double>(need.value_or(role.demand.wanted).count()),

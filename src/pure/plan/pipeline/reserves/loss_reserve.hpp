@@ -1,5 +1,5 @@
 // Replicas that keep being lost, as on spot nodes, are missing until their replacements have started. The
-// role keeps enough spare replicas that such times stay within its error budget.
+// role keeps enough replicas in reserve that such times stay within its error budget.
 #pragma once
 
 #include <vector>

@@ -52,7 +52,7 @@ double GrowthCheck::shortfall(Roles roles) const {
     const bool late = trial_->symptom == Symptom::late_requests;
     double guessed = std::min(excess(late ? Symptom::late_requests : Symptom::saturation), blind_step_share);
     if (late && hot != roles.end()) {
-        // Spare replicas are not doubled.
+        // Replicas that the load does not need are not doubled.
         const double needed = ratio(hot->demand->served, hot->tick->ready_engines());
         guessed = std::min(hot_growth_factor * level_now(Symptom::late_requests),
                            std::clamp(needed, blind_step_share, 1.0));
