@@ -5,4 +5,6 @@ test('first steps', find_program('python3'), args: [files('first_steps_test.py')
   depends: dynaplan, env: docs_env)
 test('troubleshooting page', find_program('python3'), args: [files('troubleshooting_test.py')], suite: 'program', timeout: 60,
   depends: dynaplan, env: docs_env)
+test('worked decision', find_program('python3'), args: [files('worked_decision_test.py')], suite: 'program', timeout: 120,
+  depends: dynaplan, env: docs_env)
 test('links', find_program('python3'), args: [files('links_test.py')], suite: 'program', timeout: 120)
