@@ -9,13 +9,13 @@
 #include <utility>
 
 #include "plan/pipeline/batch/batch_stage.hpp"
-#include "plan/pipeline/decide/breach_watch.hpp"
-#include "plan/pipeline/decide/capacity.hpp"
-#include "plan/pipeline/decide/lasting_need.hpp"
-#include "plan/pipeline/decide/tune.hpp"
-#include "plan/pipeline/decide/unheard_step.hpp"
+#include "plan/pipeline/beliefs.hpp"
 #include "plan/pipeline/explain/outcome.hpp"
 #include "plan/pipeline/explain/target_options.hpp"
+#include "plan/pipeline/facts/absence_watch.hpp"
+#include "plan/pipeline/facts/unseen_ttft.hpp"
+#include "plan/pipeline/facts/wake_watch.hpp"
+#include "plan/pipeline/tune.hpp"
 #include "plan/scaling_policy.hpp"
 #include "plan/sizing/latency_audit.hpp"
 
@@ -83,35 +83,8 @@ public:
     void archive(PolicySection, Archive&);
 
 private:
-    struct RoleState {
-        RoleState(const PlannerConfig& config, Role role, double step_s)
-            : meter{config, role}, demand{step_s} {
-            mix.configure(config, role);
-        }
-        Meter meter;
-        DemandStage demand;
-        CapacityStage capacity;
-        BreachWatch breach;
-        StabilizeStage stabilize;
-        MixStage mix;
-        GrowthBound bound;
-        UnheardStep unheard;
-        LastingNeed lasting;
-        SpareStage spare;
-        PrefixCacheWatch cache;
-        LossRecord losses;
-        backtest::Tuner tuner;
-        double ranks = 1.0;
-        bool refused = false;  // a budget or the maximum stopped the last order
-        template <class Archive>
-        void archive(Archive& a) {
-            a(meter, demand, capacity, breach, stabilize, ranks);
-            a.added(refused);
-            a.added(mix, bound, tuner, unheard, lasting, spare, cache, losses);
-        }
-    };
-    [[nodiscard]] RoleState& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
-    [[nodiscard]] const RoleState& state(Role role) const {
+    [[nodiscard]] RoleBeliefs& state(Role role) { return role == Role::prefill ? prefill_ : decode_; }
+    [[nodiscard]] const RoleBeliefs& state(Role role) const {
         return role == Role::prefill ? prefill_ : decode_;
     }
 
@@ -133,13 +106,6 @@ private:
     [[nodiscard]] RoleTick tick_of(Role, const TickInput&, Market&);
     void read_traffic(const ScheduledTick&, const TickInput&, const PerRole<Reports>&, TickResult&);
     [[nodiscard]] Measurement estimate(Reports, const TickInput&);
-    [[nodiscard]] PerRole<std::optional<Replicas>> follow_last_load(const PerRole<Measurement>&,
-                                                                    const std::optional<PerRole<Work>>&,
-                                                                    const TickInput&);
-    void follow_absence(const PerRole<Measurement>&, const PerRole<Work>&, const TickInput&);
-    void end_absence(const PerRole<Measurement>&);
-    [[nodiscard]] std::optional<double> counted_rps(const Measurement&, const Work&, const TickInput&) const;
-    [[nodiscard]] Replicas last_need(const Measurement&) const;
     [[nodiscard]] PerRole<Misses> find_misses(const PerRole<Measurement>&) const;
     [[nodiscard]] PerRole<Growth> check_growth(const PerRole<Measurement>&, const PerRole<Misses>&,
                                                const std::optional<PerRole<Work>>&);
@@ -151,8 +117,6 @@ private:
         const PerRole<Held>& held;
         const PerRole<Limited>& limited;
     };
-    [[nodiscard]] std::optional<bool> can_wake(const RoleTick&) const;
-    void await_source(Seconds elapsed);
     [[nodiscard]] Limited bound_growth(Limited, std::optional<Replicas> scheduled, const Facts&);
     [[nodiscard]] bool has_choice(const TickInput&) const;
     [[nodiscard]] PerRole<Allocated> allocate(const Wishes&, const TickInput&, PerRole<RolePlan>&);
@@ -174,7 +138,6 @@ private:
     void learn(const TickStages&, const ScheduledTick&, const std::optional<MeasuredOutcomes>&);
     void feed_back(const TickStages&, const std::optional<MeasuredOutcomes>&);
     void estimate_elsewhere(const PerRole<Facts>&, const std::optional<MeasuredOutcomes>&);
-    void update_survey(const PerRole<Facts>&);
     void follow_pools(const RoleStages&);
 
     // Batch work.
@@ -187,6 +150,9 @@ private:
     void end_left_out_period(TimePoint now);
     [[nodiscard]] std::optional<Seconds> left_out_for(TimePoint now) const;
 
+    template <class Archive>
+    void archive_policy(Archive&);
+    void adapt(const Change&);
     void scale_load(Role, double factor, bool by_batch_limit = false);
     void apply_targets();
 
@@ -194,8 +160,8 @@ private:
     std::span<const Role> roles_;  // of the mode, prefill first
     double step_s_;
     PerRole<Capabilities> capabilities_;
-    RoleState prefill_;
-    RoleState decode_;
+    RoleBeliefs prefill_;
+    RoleBeliefs decode_;
     TrafficAdvisor traffic_;
     std::optional<TimePoint> measured_at_;  // the end of the last measuring interval
     std::optional<TimePoint> window_at_;    // the end of the last throughput window
@@ -207,34 +173,29 @@ private:
     Evidence evidence_;
     GrowthCheck growth_;
     BatchStage batch_;
-    std::optional<Absence> absence_;
-    std::optional<TimePoint> empty_at_;       // the last tick at which a role had no ready replica
-    std::optional<TimePoint> stalled_since_;  // requests go unserved, and ready engines get none
-    double calm_s_ = 0.0;                     // without a breach
-    double unseen_ttft_s_ = 0.0;              // measured TTFT less the estimate from FPMs
-    double source_awaited_s_ = 0.0;           // without a count of requests, up to the patience
-    std::optional<std::pair<TimePoint, TimePoint>> left_out_;  // by an operator; it has not ended yet
-    struct Surveyed {
-        std::optional<TimePoint> at;
-        RecentValues ttft_ms;
-        RecentValues itl_ms;
-        PerRole<std::optional<SurveyedDemand>> demand;
-    };
+    AbsenceWatch absence_;
+    WakeWatch wake_;
+    UnseenTtft unseen_;
+    std::optional<Period> left_out_;  // by an operator; it has not ended yet
     Surveyed surveyed_;
 };
 
 template <class Archive>
 void Pipeline::archive(PolicySection section, Archive& a) {
-    Dropped<Role> gone;
     switch (section) {
         case PolicySection::models: return a(prefill_.meter.model(), decode_.meter.model());
         case PolicySection::forecasts: return a(traffic_.forecast());
-        case PolicySection::policy:
-            a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
-              acknowledged_after_, ttft_audit_, itl_audit_);
-            return a.added(evidence_, gone, empty_at_, calm_s_, unseen_ttft_s_, growth_, stalled_since_,
-                           absence_, source_awaited_s_, left_out_, batch_);
+        case PolicySection::policy: return archive_policy(a);
     }
+}
+
+template <class Archive>
+void Pipeline::archive_policy(Archive& a) {
+    Dropped<Role> gone;
+    a(capabilities_, prefill_, decode_, traffic_, measured_at_, window_at_, resumed_, ordered_at_,
+      acknowledged_after_, ttft_audit_, itl_audit_);
+    a.added(evidence_, gone, wake_.empty_at, unseen_.calm_s, unseen_.seconds, growth_, wake_.stalled_since,
+            absence_.absence, wake_.source_awaited_s, left_out_, batch_);
 }
 
 }  // namespace dynaplan::plan::pipeline

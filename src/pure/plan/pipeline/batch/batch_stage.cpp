@@ -3,14 +3,14 @@
 #include <utility>
 
 #include "plan/pipeline/batch/leases.hpp"
+#include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr Seconds absence{300.0};       // a dispatcher restarts within this time, and keeps its deadline
-constexpr double recent_fade_s = 15.0;  // the level of the load has followed a jump by then
-constexpr double most_requests = 1e9;
+constexpr Seconds absence{300.0};            // a dispatcher restarts within this time, and keeps its deadline
+constexpr double recent_fade_s = 15.0;       // the level of the load has followed a jump by then
 constexpr double unheard_share = 0.4;        // of the heard load; with more, misses could go unnoticed
 constexpr double first_requests = 2.0;       // of a lease, or one for each engine
 constexpr double longest_closure_s = 900.0;  // a breach or a scale-down is over by then
@@ -323,13 +323,13 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
         if (role == Role::prefill) out.prefill_load = out.load;
     }
     const double utilization = ratio(room.decode, outcomes[pricing.roles.back()].staying_engines());
-    // The requests of this price that fill the spare capacity.
+    // The requests of this price that fill the unused capacity.
     const auto whole_of = [&](const std::optional<RequestPrice>& price) {
         double requests = price ? most_requests : 0.0;
         for (const Role role : price ? pricing.roles : std::span<const Role>{}) {
-            const double spare = room[role] - peak_within(price->seconds, *outcomes[role].facts, config);
-            requests = std::min(requests, ratio(std::max(0.0, spare), roles_[role].split.price_factor() *
-                                                                          price->place(role, utilization)));
+            const double unused = room[role] - peak_within(price->seconds, *outcomes[role].facts, config);
+            requests = std::min(requests, ratio(std::max(0.0, unused), roles_[role].split.price_factor() *
+                                                                           price->place(role, utilization)));
         }
         return requests;
     };
@@ -353,7 +353,7 @@ BatchResult BatchStage::grant(const PerRole<RoleOutcome>& outcomes, const Pricin
                 working_time_s((*d.deadline - tick.now).count(), prices[i]->seconds, tick.startup.count());
         used += ratio(wish.held, wish.whole, wish.held > 0.0 ? 1.0 : 0.0);
     }
-    const std::vector<std::int64_t> limits = divide_spare(wishes);
+    const std::vector<std::int64_t> limits = divide_unused(wishes);
     const double planned_reach = plan_deadlines(prices, outcomes, pricing);
     // While leases stay closed, replicas do not help.
     closed_s_ = out.state == SpareState::open ? 0.0 : closed_s_ + outcomes[entry].facts->work.elapsed;

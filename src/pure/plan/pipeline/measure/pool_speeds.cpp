@@ -4,17 +4,16 @@
 #include <cmath>
 #include <utility>
 
+#include "plan/pipeline/measure/scales.hpp"
 #include "plan/pipeline/measure/work.hpp"
 
 namespace dynaplan::plan::pipeline {
 
 namespace {
 
-constexpr double young_gain = 0.5;  // of an interval, until the speed is known
-constexpr double longest_wait_s = 86400.0;
+constexpr double young_gain = 0.5;             // of an interval, until the speed is known
 constexpr double changed_model_factor = 1.25;  // refits change the time of one pass by less
 constexpr double max_slowdown = 100.0;         // bounds what a broken report can do, in both directions
-constexpr double unequal_speed_factor = 1.15;  // closer speeds do not show what the router does
 constexpr double routing_requests = 2000.0;    // the memory of the routing; leaves an error of 3%
 constexpr double least_routing_requests = 300.0;
 
@@ -75,7 +74,7 @@ void PoolSpeeds::learn_speeds() {
         if (!measured(pool)) continue;
         if (std::exchange(pool.idle_s, 0.0) > pool.wait_s) {
             pool.relearning = PoolSpeed::convincing_intervals;
-            pool.wait_s = std::min(2.0 * pool.wait_s, longest_wait_s);
+            pool.wait_s = PoolSpeed::probe_wait.after(pool.wait_s);
         }
         const double gain =
             pool.current() ? 1.0 / std::min(PoolSpeed::settled_intervals, pool.intervals) : young_gain;
@@ -93,7 +92,7 @@ void PoolSpeeds::learn_speeds() {
 void PoolSpeeds::age(double elapsed, const model::FleetPassModel& model) {
     if (std::ranges::none_of(pools_, measured)) return;
     for (PoolSpeed& pool : pools_) {
-        if (pool.running_s > PoolSpeed::first_wait_s) pool.wait_s = PoolSpeed::first_wait_s;
+        if (pool.running_s > PoolSpeed::probe_wait.first_s) pool.wait_s = PoolSpeed::probe_wait.first_s;
         if (!measured(pool) && pool.known()) pool.idle_s += elapsed;
         const double modelled = model.predict(std::nullopt, pool.pass);
         if (measured(pool)) pool.modelled_s = modelled;
@@ -114,7 +113,7 @@ void PoolSpeeds::learn_routing() {
         if (fast == nullptr || pool.slowdown < fast->slowdown) fast = &pool;
         if (slow == nullptr || pool.slowdown > slow->slowdown) slow = &pool;
     }
-    if (fast == nullptr || slow->slowdown < unequal_speed_factor * fast->slowdown) return;
+    if (fast == nullptr || slow->slowdown < distinct_pace_factor * fast->slowdown) return;
     // The sums may come from another pair of pools.
     const double spread = slow->slowdown / fast->slowdown;
     if (spread_ >= 1.0) fast_requests_ *= std::pow(spread / spread_, following_);
