@@ -54,9 +54,6 @@ make_recording = executable('make_recording', 'tools/make_recording.cpp', includ
 # Likewise: build/tests/make_journal.
 make_journal = executable('make_journal', 'tools/make_journal.cpp', include_directories: include_directories('.'),
   dependencies: [unattended_dep, wire_dep, cli_dep])
-# Likewise: build/tests/sizing_table, which makes the tables of docs/benchmarks/decision-quality.md.
-sizing_table = executable('sizing_table', 'tools/sizing_table.cpp', 'support/length_queues.cpp',
-  include_directories: include_directories('.'), dependencies: [model_dep], build_by_default: false)
 # Likewise: build/tests/capacity_table.
 capacity_table = executable('capacity_table', 'tools/capacity_table.cpp', include_directories: include_directories('.'),
   dependencies: [app_flags_dep, fmt_dep], build_by_default: false)
@@ -166,5 +163,5 @@ pool_tick_bench = executable('pool_tick_bench', build_by_default: false, include
 foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
-alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, sizing_table, bare_drain, bare_reader,
+alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, bare_drain, bare_reader,
   live_fleet, backtest_table, backtest_bench, batch_table, node_table, node_plan_bench, predictor_bench, earlier_fleet_table, estimate_fleet, readme_ledgers)

@@ -17,8 +17,7 @@ TimedTick run_tick(FleetRun& run) {
     for (const Effect& e : effects) wanted = wanted || std::holds_alternative<TrafficWanted>(e.body);
     if (wanted) {
         tick.throughput = true;
-        Traffic seen = traffic(run.draws);
-        seen.isl_buckets = seen.osl_buckets = run.lengths;
+        const Traffic seen = traffic(run.draws);
         const Event arrived{at, TrafficObserved{Seconds{60.0}, Reading<Traffic>::known(seen)}};
         tick.seconds += seconds_taken([&] { effects = run.planner.step(arrived); });
     }

@@ -18,7 +18,6 @@ struct FleetRun {
     ReportingFleet fleet;
     plan::Planner planner;
     Draws draws;
-    LengthBuckets lengths{};  // how they are spread, where the traffic tells
 };
 
 // The next due tick, with one report of every engine before it: only the steps of the tick are timed. A

@@ -17,8 +17,8 @@ struct ModelRun {
 
 template <class Observe>
 Pass run_model(model::ModelKind kind, const ModelRun& run, const Observe& observe) {
-    model::EngineModel m{model_settings(kind, Preset::dynamo)};
-    for (const ForwardPass& p : run.fill) m.observe(p, TimePoint{});
+    model::EngineModel m{model_settings(kind)};
+    for (const ForwardPass& p : run.fill) m.observe(p);
     keep(m.fit());
     return counted_pass(static_cast<std::int64_t>(run.passes.size()), [&] {
         for (const ForwardPass& p : run.passes) observe(m, p);
@@ -35,9 +35,8 @@ void add(std::vector<Row>& rows, const std::string& name, model::ModelKind kind,
     rows.push_back({"add_observation, " + name + ", add only", Unit::rate, 1.0 / add_rate, std::nullopt,
                     [=](bool quick) -> std::function<Pass()> {
                         return [kind, run = prepared(quick ? 2'000 : 20'000)] {
-                            return run_model(kind, run, [](model::EngineModel& m, const ForwardPass& p) {
-                                m.observe(p, TimePoint{});
-                            });
+                            return run_model(
+                                kind, run, [](model::EngineModel& m, const ForwardPass& p) { m.observe(p); });
                         };
                     }});
     constexpr double fit_target = 0.2e-6;
@@ -45,7 +44,7 @@ void add(std::vector<Row>& rows, const std::string& name, model::ModelKind kind,
                     [=](bool) -> std::function<Pass()> {
                         return [kind, run = prepared(2'000)] {
                             return run_model(kind, run, [](model::EngineModel& m, const ForwardPass& p) {
-                                m.observe(p, TimePoint{});
+                                m.observe(p);
                                 keep(m.fit());
                             });
                         };

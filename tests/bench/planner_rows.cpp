@@ -16,18 +16,12 @@ namespace dynaplan::bench {
 
 namespace {
 
-PlannerConfig config_with(Algorithm algorithm) {
-    PlannerConfig config = tick_config(Preset::dynaplan);
-    config.policy.algorithm = algorithm;
-    return config;
-}
-
 void add_ticks(std::vector<Row>& rows, std::string name, bool throughput, std::int64_t count,
-               std::optional<double> target, Algorithm algorithm = Algorithm::choose) {
+               std::optional<double> target, Preset preset = Preset::dynaplan) {
     rows.push_back(
         {std::move(name), Unit::time, std::nullopt, target, [=](bool quick) -> std::function<Pass()> {
              constexpr std::int64_t engines = 1'000;
-             const auto run = std::make_shared<FleetRun>(engines, config_with(algorithm));
+             const auto run = std::make_shared<FleetRun>(engines, tick_config(preset));
              return [=, n = quick ? std::int64_t{1} : count] { return timed_ticks(*run, throughput, n); };
          }});
 }
@@ -42,7 +36,6 @@ std::function<Pass()> throughput_tick_with_everything(bool quick, LoadPredictor 
     config.forecast_quantile = 0.9;
     config.ttft_percentile = config.itl_percentile = 95.0;
     const auto run = std::make_shared<FleetRun>(engines, config, quick ? 100 : 2'017);
-    run->lengths = {{500.0, 1'000.0, 2'000.0, 4'000.0, 8'000.0, 32'000.0}, {150, 250, 300, 200, 80, 20}};
     const Replicas grown{engines / 2 + 1};
     const TimePoint now = run->planner.next_wake() - Seconds{1.0};
     static_cast<void>(run->planner.step({now, InventoryRead{Role::decode, grown - Replicas{1}, {}, false}}));
@@ -66,11 +59,11 @@ std::function<Pass()> throughput_tick_with_everything(bool quick, LoadPredictor 
 }
 
 void add_reports(std::vector<Row>& rows, std::int64_t engines, std::optional<double> target,
-                 Algorithm algorithm = Algorithm::choose) {
+                 Preset preset = Preset::dynaplan) {
     rows.push_back({"one FPM through step, " + std::to_string(engines) + " engines known" +
-                        (algorithm == Algorithm::classic ? ", classic" : ""),
+                        (preset == Preset::dynamo ? ", preset dynamo" : ""),
                     Unit::time, std::nullopt, target, [=](bool quick) -> std::function<Pass()> {
-                        const auto run = std::make_shared<FleetRun>(engines, config_with(algorithm));
+                        const auto run = std::make_shared<FleetRun>(engines, tick_config(preset));
                         return [=] {
                             // Between two ticks, so that only reports are measured.
                             const std::int64_t rounds =
@@ -143,7 +136,8 @@ void add_memory(std::vector<Row>& rows) {
 
 void add_planner_rows(std::vector<Row>& rows) {
     add_ticks(rows, "step of a load tick, 1000 engines", false, 120, std::nullopt);
-    add_ticks(rows, "step of a load tick, 1000 engines, classic", false, 120, 40e-6, Algorithm::classic);
+    add_ticks(rows, "step of a load tick, 1000 engines, preset dynamo", false, 120, std::nullopt,
+              Preset::dynamo);
     add_ticks(rows, "step of a combined tick, 1000 engines, its traffic included", true, 2, std::nullopt);
     rows.push_back(
         {"the same with everything that throughput scaling can do, without fits", Unit::time, std::nullopt,
@@ -155,7 +149,7 @@ void add_planner_rows(std::vector<Row>& rows) {
     constexpr double report_target = 0.25e-6;
     for (const std::int64_t engines : {100, 1'000, 10'000}) {
         add_reports(rows, engines, std::nullopt);
-        add_reports(rows, engines, report_target, Algorithm::classic);
+        add_reports(rows, engines, report_target, Preset::dynamo);
     }
     add_memory(rows);
 }

@@ -93,19 +93,12 @@ PlannerConfig tick_config(Preset preset) {
     return c;
 }
 
-model::ModelSettings model_settings(model::ModelKind kind, Preset preset) {
-    const Policy policy = policy_of(preset);
+model::ModelSettings model_settings(model::ModelKind kind) {
     model::ModelSettings s;
     s.kind = kind;
     s.window = 64;
     s.buckets = 16;
     s.min_observations = 5;
-    s.retirement = policy.retirement;
-    s.axis_bounds = policy.axis_bounds;
-    s.regression_fit = policy.regression_fit;
-    s.estimate_floor = policy.estimate_floor;
-    s.averages = policy.averages;
-    s.averages_window = policy.averages_window;
     return s;
 }
 

@@ -45,7 +45,7 @@ PlannerConfig tick_config(Preset);
 Capabilities tick_capabilities();
 
 // The model settings of that configuration.
-model::ModelSettings model_settings(model::ModelKind, Preset);
+model::ModelSettings model_settings(model::ModelKind);
 
 // Instance ids are 19 digits long, as Dynamo's are.
 std::string worker_id(std::int64_t number);

@@ -27,7 +27,6 @@ using nlohmann::json;
 constexpr Tolerance tolerance = float_1e9;
 
 model::ModelSettings settings_of(const json& c) {
-    const Policy policy = dynamo_policy();
     model::ModelSettings s;
     const auto kind = c.at("model").get<std::string>();
     if (kind == "prefill") {
@@ -42,11 +41,6 @@ model::ModelSettings settings_of(const json& c) {
     s.window = c.at("max_num_fpm_samples").get<std::int64_t>();
     s.buckets = c.at("bucket_count").get<std::int64_t>();
     s.min_observations = c.at("min_observations").get<std::int64_t>();
-    s.retirement = policy.retirement;
-    s.axis_bounds = policy.axis_bounds;
-    s.regression_fit = policy.regression_fit;
-    s.estimate_floor = policy.estimate_floor;
-    s.averages = policy.averages;
     return s;
 }
 
@@ -70,7 +64,6 @@ json capacity_json(const model::Capacity& c, std::initializer_list<double> laten
 // The answer of one query; nothing for a function that is not known.
 std::optional<json> answer(const std::string& fn, const json& a, const model::EngineModel& m) {
     const model::Fit& fit = m.fit();
-    const TimePoint now{};
     if (fn == "predict_wall_time") return json_of(fit(arg(a, "prefill_tokens")));
     if (fn == "predict_2d") {
         const bool agg = m.kind() == model::ModelKind::agg;
@@ -80,7 +73,7 @@ std::optional<json> answer(const std::string& fn, const json& a, const model::En
     if (fn == "estimate_next_ttft") {
         model::TtftQuery q;
         q.queued_prefill_tokens = arg(a, "queued_prefill_tokens");
-        q.avg_isl = m.avg_isl(now);
+        q.avg_isl = m.avg_isl();
         q.kv_hit_rate = model::clamp_kv_hit_rate(optional_arg(a, "kv_hit_rate"));
         q.max_num_batched_tokens = optional_count(a, "max_num_batched_tokens").value_or(0);
         q.decode_kv = optional_arg(a, "current_decode_kv").value_or(0.0);
@@ -91,8 +84,8 @@ std::optional<json> answer(const std::string& fn, const json& a, const model::En
         const double kv = arg(a, "scheduled_decode_kv") + arg(a, "queued_decode_kv");
         if (!fit.accepted()) return json(nullptr);
         return json_of(m.kind() == model::ModelKind::agg
-                           ? model::itl_of_agg(fit, m.avg_prefill_tokens(now), kv, m.avg_decode_len(now))
-                           : model::itl_of_decode(fit, m.avg_num_decode(now), kv, m.avg_decode_len(now)));
+                           ? model::itl_of_agg(fit, m.averages().prefill_tokens, kv, m.averages().decode_len)
+                           : model::itl_of_decode(fit, m.averages().num_decode, kv, m.averages().decode_len));
     }
     const double hit_rate = model::clamp_kv_hit_rate(optional_arg(a, "kv_hit_rate"));
     if (fn == "find_best_engine_prefill_rps") {
@@ -111,7 +104,7 @@ std::optional<json> answer(const std::string& fn, const json& a, const model::En
         const model::AggLoad load{arg(a, "isl"),
                                   arg(a, "osl"),
                                   hit_rate,
-                                  m.avg_isl(now),
+                                  m.avg_isl(),
                                   optional_count(a, "max_num_batched_tokens"),
                                   optional_count(a, "max_kv_tokens"),
                                   optional_count(a, "max_num_seqs"),
@@ -157,7 +150,7 @@ void check_regression(const json& c, Report& report) {
     std::int64_t seen = 0;
     std::size_t next = 0;
     for (const json& o : c.at("observations")) {
-        m.observe(observation(o).pass, TimePoint{});
+        m.observe(observation(o).pass);
         ++seen;
         while (next < points.size() && points[next].at("after").get<std::int64_t>() == seen) {
             report.at_step("after " + std::to_string(seen));
@@ -215,7 +208,7 @@ void check_reconcile(const json& c, Report& report) {
         e.worker = workers.try_emplace(key.at(0).get<std::string>(), next).first->second;
         e.dp_rank = key.at(1).get<std::int64_t>();
     }
-    plan::RosterRule rule{dynamo_policy()};
+    plan::RosterRule rule{config_of(Preset::dynamo)};
     plan::Roster roster;
     rule.take(engines, Replicas{c.at("count").get<std::int64_t>()}, TimePoint{}, roster);
     report.compare("ok", c.at("ok"), !roster.mismatch);

@@ -69,7 +69,7 @@ Subject subject_of(const json& c, Report& report) {
         report.compare_members("effective", c.at("effective"), effective_of(config));
     }
     auto kalman =
-        std::make_unique<forecast::Kalman>(forecast::kalman_config(config), config.policy.forecast_bound);
+        std::make_unique<forecast::Kalman>(forecast::kalman_config(config), config.forecast_bound());
     subject.kalman = kalman.get();
     subject.predictor = std::move(kalman);
     return subject;

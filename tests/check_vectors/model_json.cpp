@@ -25,7 +25,6 @@ json bucket_key(std::int64_t bucket, int features, std::int64_t per_axis) {
 }  // namespace
 
 json json_of(const model::EngineModel& m) {
-    const TimePoint now{};
     const int features = model::features_of(m.kind());
     const model::SampleStore& store = m.regression().store();
     const model::Fit& fit = m.fit();
@@ -47,11 +46,11 @@ json json_of(const model::EngineModel& m) {
                                                          ? json::array({s.largest})
                                                          : json::array({s.largest, s.smallest});
     }
-    out["avg_isl"] = json_of(m.avg_isl(now));
-    out["avg_num_prefill"] = json_of(m.avg_num_prefill(now));
-    out["avg_decode_len"] = json_of(m.avg_decode_len(now));
-    out["avg_num_decode"] = json_of(m.avg_num_decode(now));
-    out["avg_prefill_tokens"] = json_of(m.avg_prefill_tokens(now));
+    out["avg_isl"] = json_of(m.avg_isl());
+    out["avg_num_prefill"] = json_of(m.avg_num_prefill());
+    out["avg_decode_len"] = json_of(m.averages().decode_len);
+    out["avg_num_decode"] = json_of(m.averages().num_decode);
+    out["avg_prefill_tokens"] = json_of(m.averages().prefill_tokens);
     out["max_observed_kv"] = m.max_observed_kv();
     out["axis_min"] = axis(store, features, true);
     out["axis_max"] = axis(store, features, false);

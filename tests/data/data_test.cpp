@@ -8,9 +8,7 @@
 #include <vector>
 
 #include "data_files.hpp"
-#include "model/capacity.hpp"
 #include "model/engine_model.hpp"
-#include "model/estimate.hpp"
 #include "wire/trace/fpm_trace.hpp"
 
 namespace dynaplan {
@@ -65,40 +63,6 @@ TEST_CASE("data: the documented line of an FPM trace is read, with the defaults 
     CHECK(record.fpm.pass.scheduled.var_prefill_length == 0.0);
 }
 
-TEST_CASE("data: an engine that is bound by launches, whatever the tokens, gets no negative slope") {
-    const auto rows = data::rows_of("fpm/gb200_vllm_forward_observed_enforced_flat.csv");
-    REQUIRE(rows.size() > 10);
-    model::EngineModel prefill = default_model(model::ModelKind::prefill);
-    model::EngineModel decode = default_model(model::ModelKind::decode);
-    double slowest = 0.0;
-    double fastest = 1e9;
-    for (std::size_t i = 1; i < rows.size(); ++i) {
-        const auto& row = rows[i];
-        const double wall = std::stod(row[5]) / 1000.0;
-        slowest = std::max(slowest, wall);
-        fastest = std::min(fastest, wall);
-        const std::int64_t batch = std::stoll(row[2]);
-        if (row[1] == "prefill") {
-            prefill.observe(prefill_pass(batch, std::stoll(row[3]), wall), TimePoint{});
-        } else {
-            decode.observe(decode_pass(batch, std::stoll(row[4]), wall), TimePoint{});
-        }
-    }
-    const model::Fit& fit = prefill.fit();
-    REQUIRE(fit.accepted());
-    CHECK(fit.coefficient_0 >= 0.0);
-    CHECK(model::time_to_prefill(fit, 16000, 512, 0.0) > model::time_to_prefill(fit, 1000, 512, 0.0));
-    REQUIRE(decode.fit().accepted());
-    CHECK(decode.fit().coefficient_0 >= 0.0);
-    CHECK(decode.fit().coefficient_1 >= 0.0);
-    CHECK(decode.fit()(1, 128) >= fastest);
-    CHECK(decode.fit()(1, 128) <= slowest);
-    // A pass takes 0.7 s at best: 50 ms between tokens cannot be had, and the search says so.
-    const model::Capacity c = model::decode_capacity(
-        decode.fit(), {1000.0, 200.0, std::nullopt, std::nullopt, decode.max_observed_kv(), Millis{50.0}});
-    CHECK(!c.sla_met);
-}
-
 TEST_CASE("data: passes of a measured engine are predicted within a fifth, by the median") {
     const auto rows = data::rows_of("engine/iteration_ms/RTXPRO6000_Llama-3.1-8B_bf16_tp1.csv");
     REQUIRE(rows.size() > 1000);
@@ -116,13 +80,13 @@ TEST_CASE("data: passes of a measured engine are predicted within a fifth, by th
             const std::int64_t kv = std::stoll(row[6]);
             if (tokens == 0 && n > 0) {
                 if (pass == 0) {
-                    decode.observe(decode_pass(n, kv, wall), TimePoint{});
+                    decode.observe(decode_pass(n, kv, wall));
                 } else
                     decode_errors.push_back(
                         std::abs(decode.fit()(static_cast<double>(n), static_cast<double>(kv)) / wall - 1.0));
             } else if (n == 0 && tokens > 0 && std::stoll(row[5]) == 0) {
                 if (pass == 0)
-                    prefill.observe(prefill_pass(1, tokens, wall), TimePoint{});
+                    prefill.observe(prefill_pass(1, tokens, wall));
                 else
                     prefill_errors.push_back(
                         std::abs(prefill.fit()(static_cast<double>(tokens)) / wall - 1.0));

@@ -19,33 +19,6 @@ app::TraceResult<app::TrafficHistory> read(const std::string& name, Seconds wind
     return app::read_traffic_history((data::folder() / "traces" / name).string(), window, all_windows);
 }
 
-struct Lengths {
-    double mean;
-    double p50;
-    double p95;
-    double p99;
-};
-
-void check_lengths(const LengthHistogram& found, const Lengths& published) {
-    constexpr double bucket_width = 0.016;
-    const LengthBuckets buckets = found.buckets();
-    const auto length_at = [&](double rank) {
-        std::size_t at = 0;
-        for (; rank >= buckets.requests.at(at); ++at) rank -= buckets.requests[at];
-        return buckets.up_to[at];
-    };
-    const auto check = [&](double q, double wanted) {
-        CAPTURE(q);
-        const double rank = q * static_cast<double>(found.requests() - 1);
-        const double quantile =
-            std::lerp(length_at(std::floor(rank)), length_at(std::ceil(rank)), rank - std::floor(rank));
-        CHECK(std::abs(quantile - wanted) <= 1.0 + bucket_width * wanted);
-    };
-    check(0.50, published.p50);
-    check(0.95, published.p95);
-    check(0.99, published.p99);
-}
-
 }  // namespace
 
 TEST_CASE("data: public request traces have the counts, spans and lengths that are published with them") {
@@ -54,44 +27,19 @@ TEST_CASE("data: public request traces have the counts, spans and lengths that a
         wire::RequestFormat format;
         double requests;
         double span_s;
-        Lengths isl;
-        Lengths osl;
+        double isl;  // mean
+        double osl;
     };
     using enum wire::RequestFormat;
     const Published traces[]{
-        {"mooncake_conversation_trace.jsonl",
-         mooncake,
-         12031,
-         3537,
-         {12035, 6909, 39550, 85400},
-         {343, 350, 698, 1119}},
-        {"dynamo_mooncake_trace_1000.jsonl",
-         mooncake,
-         1000,
-         177,
-         {9792, 6558, 27307, 77828},
-         {199, 34, 610, 831}},
-        {"dynamo_replay_mooncake_tiny.jsonl",
-         mooncake,
-         16,
-         3,
-         {9663, 6994, 24036, 26306},
-         {272, 244, 656, 766}},
-        {"azure_llm_2023_conv.csv", azure, 19366, 3502, {1155, 1020, 4083, 4142}, {211, 129, 451, 601}},
-        {"ragpulse_first5days.jsonl", ragpulse, 5167, 431998, {2937, 3142, 4361, 5263}, {277, 226, 659, 906}},
-        {"dynamo_pi_request_trace.jsonl", dynamo, 17, 162, {3913, 3423, 8382, 8700}, {476, 389, 886, 1058}},
-        {"dynamo_pi_request_trace.jsonl.gz",
-         dynamo,
-         17,
-         162,
-         {3913, 3423, 8382, 8700},
-         {476, 389, 886, 1058}},
-        {"llmservingsim_sharegpt-llama-3.1-8b-300-sps10.lengths.jsonl",
-         llmservingsim,
-         300,
-         29,
-         {857, 732, 1749, 2765},
-         {653, 632, 773, 784}},
+        {"mooncake_conversation_trace.jsonl", mooncake, 12031, 3537, 12035, 343},
+        {"dynamo_mooncake_trace_1000.jsonl", mooncake, 1000, 177, 9792, 199},
+        {"dynamo_replay_mooncake_tiny.jsonl", mooncake, 16, 3, 9663, 272},
+        {"azure_llm_2023_conv.csv", azure, 19366, 3502, 1155, 211},
+        {"ragpulse_first5days.jsonl", ragpulse, 5167, 431998, 2937, 277},
+        {"dynamo_pi_request_trace.jsonl", dynamo, 17, 162, 3913, 476},
+        {"dynamo_pi_request_trace.jsonl.gz", dynamo, 17, 162, 3913, 476},
+        {"llmservingsim_sharegpt-llama-3.1-8b-300-sps10.lengths.jsonl", llmservingsim, 300, 29, 857, 653},
     };
     for (const Published& p : traces) {
         CAPTURE(p.name);
@@ -102,16 +50,14 @@ TEST_CASE("data: public request traces have the counts, spans and lengths that a
         CHECK(history->remarks().empty());
         const double span = (history->traffic.last - history->traffic.first).count();
         CHECK(std::abs(span - p.span_s) <= 0.5);
-        check_lengths(history->isl, p.isl);
-        check_lengths(history->osl, p.osl);
         double input = 0.0;
         double output = 0.0;
         for (const Traffic& t : history->traffic.windows) {
             input += t.num_req * t.isl;
             output += t.num_req * t.osl;
         }
-        CHECK(std::abs(input / p.requests - p.isl.mean) <= 0.5);
-        CHECK(std::abs(output / p.requests - p.osl.mean) <= 0.5);
+        CHECK(std::abs(input / p.requests - p.isl) <= 0.5);
+        CHECK(std::abs(output / p.requests - p.osl) <= 0.5);
     }
 }
 
@@ -129,7 +75,6 @@ TEST_CASE("data: two weeks of ServeGen's rates, in their own windows and in ours
         CHECK(own->traffic.windows.size() == 2016);
         CHECK(own->traffic.requests == doctest::Approx(model.requests).epsilon(1e-6));
         CHECK(std::ranges::count(own->traffic.windows, 0.0, &Traffic::num_req) == model.empty);
-        CHECK(own->isl.requests() == 0);
         const auto ours = read(model.name);
         REQUIRE(ours);
         CHECK(ours->traffic.windows.size() == 2016 * 600 / 180);

@@ -21,10 +21,10 @@ std::string check(std::string_view state) {
 // Byte 0 selects a valid checkpoint of this program. Each further group of 4 bytes is an offset of 3 bytes
 // and a mask to flip there. This reaches every section, whatever its current layout.
 std::string edited_checkpoint(std::string_view edits) {
-    static const std::vector<std::string> valid{trained::planner(Algorithm::choose, Mode::agg).save(),
-                                                trained::planner(Algorithm::choose, Mode::disagg).save(),
-                                                trained::planner(Algorithm::classic, Mode::agg).save(),
-                                                trained::planner(Algorithm::classic, Mode::disagg).save()};
+    static const std::vector<std::string> valid{trained::planner(Preset::dynaplan, Mode::agg).save(),
+                                                trained::planner(Preset::dynaplan, Mode::disagg).save(),
+                                                trained::planner(Preset::dynamo, Mode::agg).save(),
+                                                trained::planner(Preset::dynamo, Mode::disagg).save()};
     std::string state = valid[static_cast<unsigned char>(edits[0]) % valid.size()];
     for (std::size_t i = 1; i + 4 <= edits.size(); i += 4) {
         std::uint32_t offset = 0;

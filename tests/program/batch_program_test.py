@@ -214,7 +214,7 @@ class Batch(OperateCase):
         for settings in {"llm_d_async.pool": "a"}, {"llm_d_async.url": "ftp://a"}, {"llm_d_async.url": planner.url, "measure_only": True}:
             refused = subprocess.run([DYNAPLAN, "config", "check", "--config", json.dumps(settings)], capture_output=True, text=True)
             self.assertEqual((refused.returncode, "llm_d_async.url: " in refused.stderr), (2, True), refused.stderr)
-        refused = subprocess.run([DYNAPLAN, "simulate", "--backlog", "5", "--set", "policy.algorithm=classic"],
+        refused = subprocess.run([DYNAPLAN, "simulate", "--backlog", "5", "--set", "optimization_target=latency"],
                                  capture_output=True, text=True)
         self.assertEqual((refused.returncode, "--backlog: needs the default policy" in refused.stderr), (2, True))
 

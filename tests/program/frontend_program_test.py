@@ -201,7 +201,7 @@ class FrontendEvents(unittest.TestCase):
 
     def test_the_classic_policy_gets_no_events(self) -> None:
         frontend = self.frontend(page())
-        planner = self.serve(f"traffic.scrape_urls=http://{frontend.address}", "policy.algorithm=classic", "load_adjustment_interval=1")
+        planner = self.serve(f"traffic.scrape_urls=http://{frontend.address}", "optimization_target=latency", "load_adjustment_interval=1")
         self.check_not_read(planner)
         self.assertIn("traffic.scrape_interval_s: has no effect", planner.err.text)
 

@@ -359,7 +359,7 @@ class Configuration(GatewayCase):
                 self.assertNotEqual(status, 0, output)
                 self.assertIn(message, output)
         self.assertIn("needs the API", self.check(self.config({"push": True}, **{"http.listen": "off"}))[1])
-        classic = self.config({"push": True}, **{"policy.algorithm": "classic"})
+        classic = self.config({"push": True}, **{"optimization_target": "latency"})
         self.assertIn("gateway.push: needs the default policy", self.check(classic)[1])
 
 

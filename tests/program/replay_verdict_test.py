@@ -192,9 +192,9 @@ class NoAnswer(Case):
         self.assert_fails("unknown_capacity", "no latency targets", SAMPLE, "--set", "optimization_target=latency")
 
     def test_the_remedy_for_a_journal_of_the_classic_policy_works(self) -> None:
-        journal = self.journal_of(SAMPLE, "--set", "policy.algorithm=classic")
-        self.assert_fails("unknown_capacity", "policy.algorithm=auto", journal, *TARGETS)
-        self.assertTrue(self.replay(journal, *TARGETS, "--set", "policy.algorithm=auto")["verdict"]["ok"])
+        journal = self.journal_of(SAMPLE, "--preset", "dynamo")
+        self.assert_fails("unknown_capacity", "preset=dynaplan", journal, *TARGETS)
+        self.assertTrue(self.replay(journal, *TARGETS, "--set", "preset=dynaplan")["verdict"]["ok"])
 
     def test_a_cut_file(self) -> None:
         text = gzip.decompress(SAMPLE.read_bytes())

@@ -130,7 +130,7 @@ class Schedules(LiveCase):
             self.assertRegex(text, "p.yaml:" + line)
         self.assertIn("name: is used twice", self.run_program("config", "show", *setting(ALWAYS, ALWAYS), code=2))
         self.assertIn("schedules: has no effect under the classic policy",
-                      self.run_program("config", "show", "--set", "policy.algorithm=classic", *setting(ALWAYS)))
+                      self.run_program("config", "show", "--set", "optimization_target=latency", *setting(ALWAYS)))
 
     def test_replay_applies_schedules_to_steps_traces_and_journals(self):
         steps = self.folder / "steps.jsonl"

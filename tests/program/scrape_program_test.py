@@ -324,7 +324,7 @@ class Settings(ScrapeCase):
     def test_conflicting_settings(self):
         for name, value, code, message in [
                 ("bus.endpoints", ["ipc://x"], 2, "conflicts with"), ("discovery.backend", "file", 2, "conflicts with"),
-                ("preset", "dynamo", 2, "remove preset: dynamo"), ("policy.algorithm", "classic", 2, "remove policy.algorithm"),
+                ("preset", "dynamo", 2, "remove preset: dynamo"), ("policy.algorithm", "classic", 2, "classic has been removed"),
                 ("optimization_target", "latency", 2, "remove optimization_target"), ("scrape.interval_s", 30, 2, "engine_silent_s"),
                 ("scrape.interval_s", 30, 2, "load_adjustment_interval"), ("scrape.token_file", "none", 2, "No such file"),
                 ("scrape.tls_ca", "none", 2, "No such file"), ("bus.plane", "event", 0, "no effect with scrape.targets"),

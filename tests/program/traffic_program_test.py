@@ -4,6 +4,7 @@ are get company because the forecast asks for it. Usage: traffic_program_test.py
 
 import http.server
 import pathlib
+import re
 import subprocess
 import sys
 import threading
@@ -68,19 +69,21 @@ class TrafficSource(LiveCase):
         self.addCleanup(self.frontend.stop)
 
     def serve(self, *more: str):
-        """Targets that the engines meet with ease: only demand can make the fleet grow. The pipeline would
-        also react to the queues in the recording."""
+        """Targets that the engines meet with ease: only demand can make the fleet grow."""
         return self.planner("", "--set", "itl=2000", "--set", "load_adjustment_interval=1", "--set",
-                            "throughput_adjustment_interval=3", "--set", "policy.algorithm=classic", *more)
+                            "throughput_adjustment_interval=3", "--set", "enable_load_scaling=false", *more)
 
     def grows_by_forecast(self, planner) -> None:
         state = until(lambda: (s := planner.call("GET", "/v1/state")[1])["traffic"]["state"] == "known" and s, "known traffic")
         for name, expected in (("isl", 1000), ("osl", 200), ("window_s", 3)):
             self.assertAlmostEqual(state["traffic"][name], expected, 6, name)
-        decision = planner.decision(0)
-        self.assertGreater(decision["decode"], 2)
-        self.assertGreater(decision["why"]["decode"]["throughput_desired"], 2)
-        self.assertIn("floor", decision["why"]["decode"]["clamps"])
+        self.assertGreater(planner.decision(0)["decode"], 2)
+
+        def forecast() -> float:
+            found = re.search(r'dynaplan_forecast_requests_per_second\{bound="high"\} (\S+)', planner.call("GET", "/metrics")[1])
+            return float(found[1]) if found else 0.0
+
+        until(lambda: forecast() > 0.9 * RATE, "a forecast of the frontend's rate")
 
     def ends(self, planner) -> None:
         self.assertEqual(planner.stop(), 0)
@@ -88,7 +91,7 @@ class TrafficSource(LiveCase):
             replay = self.start(Program(DYNAPLAN, "replay", segment))
             self.assertEqual(replay.wait(), 0, replay.err.text)
 
-    def test_traffic_out_of_prometheus_raises_the_floor_and_an_outage_is_said(self) -> None:
+    def test_traffic_out_of_prometheus_is_forecast_and_an_outage_is_said(self) -> None:
         need("prometheus")
         prometheus = Prometheus(self.folder, [self.frontend.address], {"dynamo_namespace": "ns_a_c76086f3"})
         self.addCleanup(prometheus.stop)
@@ -107,16 +110,12 @@ class TrafficSource(LiveCase):
         until(lambda: planner.metric('dynaplan_traffic_reading{state="known"}') == 1, "known again")
         self.ends(planner)
 
-    def test_load_scaling_works_above_the_floor(self) -> None:
+    def test_load_scaling_of_preset_dynamo_works_above_the_floor(self) -> None:
         """Little traffic and engines that miss their target all the same: paused until the forecast has set its floor."""
-        need("prometheus")
         self.frontend.rate = 2
-        prometheus = Prometheus(self.folder, [self.frontend.address], {"dynamo_namespace": "ns-a"})
-        self.addCleanup(prometheus.stop)
-        prometheus.start()
-        planner = self.planner("", "--set", "load_adjustment_interval=1", "--set", "throughput_adjustment_interval=3", "--set",
-                               "pause_decode=true", "--set", f"metric_pulling_prometheus_endpoint={prometheus.url}", "--set",
-                               "namespace=ns-a", "--set", "model_name=m", "--set", "policy.algorithm=classic")
+        settings = ("preset=dynamo", "environment=virtual", "optimization_target=sla", "enable_load_scaling=true", "pause_decode=true",
+                    "load_adjustment_interval=1", "throughput_adjustment_interval=3", f"traffic.scrape_urls=http://{self.frontend.address}")
+        planner = self.planner("", *(word for setting in settings for word in ("--set", setting)))
         until(lambda: 'reason="set_lower_bound"' in planner.call("GET", "/metrics")[1], "a floor out of a forecast")
         self.assertEqual(planner.call("PATCH", "/v1/config", {"pause_decode": False})[0], 200)
         decision = planner.decision(0)

@@ -17,8 +17,8 @@ import case_runner  # noqa: E402
 from live_programs import decode_planner  # noqa: E402
 from profile_files import write_sweep  # noqa: E402
 
-AUTO = ("--set", "policy.algorithm=auto")
-CLASSIC = ("--set", "policy.algorithm=classic")
+DEFAULT = ("--preset", "dynaplan")
+DYNAMO = ("--preset", "dynamo", "--set", "optimization_target=sla", "--set", "environment=virtual", "--set", "enable_load_scaling=true")
 
 
 class Upgrade(unittest.TestCase):
@@ -48,11 +48,12 @@ class Upgrade(unittest.TestCase):
     def test_restarts_keep_the_learned_state_and_the_journal_replays_across_them(self) -> None:
         before = self.replay()
         log = self.restart()
-        self.assertIn("from classic to pipeline", log)
-        self.assertRegex(log, r"kept: fleet, measured startup time, decode model \(refitted from 64 samples\), forecasts")
+        self.assertIn("written by policy classic revision 1; now running pipeline", log)
+        self.assertIn("kept: fleet, measured startup time, decode model, forecasts", log)
         self.assertNotIn("kept:", self.restart())
         self.assertIn("not kept: nothing", self.restart("--set", "load_adjustment_interval=2"))
-        self.assertIn("from pipeline to classic", self.restart(*CLASSIC))
+        self.assertIn("from pipeline to classic", self.restart(*DYNAMO))
+        self.assertRegex(self.restart(), r"from classic to pipeline(?s:.*)decode model \(refitted from \d+ samples\)")
         self.assertEqual(self.replay()["changed_decisions"], before["changed_decisions"])
 
     def test_a_profile_is_applied_when_the_policy_or_its_folder_changes(self) -> None:
@@ -63,25 +64,35 @@ class Upgrade(unittest.TestCase):
             self.assertNotIn("from the profile", self.restart(*profile))
         self.replay()
 
-    def test_replay_uses_the_recorded_policy_unless_another_is_set(self) -> None:
-        self.assertEqual(self.replay("--set", "itl=40")["policy"], "classic")
-        self.assertEqual(self.replay(*AUTO)["policy"], "pipeline")
+    def use_journal_of_dynamo(self) -> None:
+        self.journal = ROOT / "tests/stored/v9/dynamo-decode/journal"
 
-    def test_a_rule_switch_that_selects_the_classic_policy_is_named(self) -> None:
-        switch, warning = "policy.load_step=one", "policy.load_step: selects the classic policy"
-        self.assertIn(warning, " ".join(self.replay(*AUTO, "--set", switch)["warnings"]))
-        self.assertNotIn(warning, " ".join(self.replay("--set", switch)["warnings"]), "the journal has the classic policy anyway")
-        words = ("simulate", "sine", "--minutes", "1", "--seeds", "1", "--no-baselines", "--policy", f"other={switch}")
-        simulated = subprocess.run([PROGRAM, *words], capture_output=True, text=True, timeout=100, check=True)
-        self.assertIn(f"--policy other: {warning}", simulated.stderr)
+    def test_replay_uses_the_recorded_policy_unless_another_is_set(self) -> None:
+        self.assertEqual(self.replay("--set", "itl=40")["policy"], "pipeline", "it takes the place of the rules of 0.1.0")
+        self.use_journal_of_dynamo()
+        self.assertEqual(self.replay("--set", "itl=40")["policy"], "classic")
+        self.assertEqual(self.replay(*DEFAULT)["policy"], "pipeline")
+
+    def test_a_removed_setting_is_refused_with_its_place(self) -> None:
+        simulate = ("simulate", "sine", "--minutes", "1", "--seeds", "1")
+        for words, message in (
+                (("replay", self.journal, "--set", "policy.load_step=one"), "policy.load_step: has been removed; delete it"),
+                (("replay", self.journal, "--set", "policy.algorithm=classic"), "policy.algorithm: classic has been removed"),
+                ((*simulate, "--policy", "other=policy.load_step=one"), "--policy other: policy.load_step: has been removed")):
+            done = subprocess.run([PROGRAM, *words], capture_output=True, text=True, timeout=100)
+            self.assertEqual((done.returncode, message in done.stderr), (2, True), done.stderr)
+
+    def test_the_baseline_dynamo_runs_beside_a_percentile_target(self) -> None:
+        rows = self.result("simulate", "sine", "--minutes", "1", "--seeds", "1", "--baselines", "all", "--set", "ttft_percentile=95")["rows"]
+        self.assertIn("dynamo", [row["name"] for row in rows])
 
     def test_simulate_uses_the_recorded_policy_unless_another_is_set(self) -> None:
         def row(*settings: str) -> dict:
             return self.result("simulate", "sine", "--minutes", "3", "--from", self.journal, "--seeds", "1", *settings)["rows"][0]
 
-        recorded = row()
-        self.assertEqual(recorded, row(*CLASSIC))
-        self.assertNotEqual(recorded, row(*AUTO))
+        self.assertEqual(row(), row("--set", "policy.algorithm=auto"))
+        self.use_journal_of_dynamo()
+        self.assertEqual((row()["name"], row(*DEFAULT)["name"]), ("dynamo", "dynaplan"))
 
 
 if __name__ == "__main__":

@@ -35,10 +35,9 @@ void flatten(const Json& object, const std::string& section, std::vector<NamedVa
 
 class Player {
 public:
-    Player(const Scenario& scenario, Checkpoints checkpoints, Algorithm algorithm)
+    Player(const Scenario& scenario, Checkpoints checkpoints)
         : scenario_{scenario}, checkpoints_{checkpoints} {
         played_.lines = scenario.lines;
-        config_.policy.algorithm = algorithm;
     }
 
     Played run() {
@@ -212,8 +211,6 @@ private:
 
 }  // namespace
 
-Played play(const Scenario& scenario, Checkpoints checkpoints, Algorithm algorithm) {
-    return Player{scenario, checkpoints, algorithm}.run();
-}
+Played play(const Scenario& scenario, Checkpoints checkpoints) { return Player{scenario, checkpoints}.run(); }
 
 }  // namespace dynaplan::scenario

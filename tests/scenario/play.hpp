@@ -27,7 +27,6 @@ enum class Checkpoints : std::uint8_t {
     at_each_expect,  // the planner is saved and loaded there: it must go on as if nothing had happened
 };
 
-// `algorithm` applies unless the file sets policy.algorithm.
-Played play(const Scenario&, Checkpoints, Algorithm algorithm);
+Played play(const Scenario&, Checkpoints);
 
 }  // namespace dynaplan::scenario

@@ -33,15 +33,14 @@ void rewrite(const fs::path& file, const std::vector<std::string>& lines) {
     for (const std::string& line : lines) out << line << '\n';
 }
 
-void check(const fs::path& file, Algorithm algorithm) {
-    INFO("policy.algorithm: ", std::string{algorithm == Algorithm::classic ? "classic" : "auto"});
+void check(const fs::path& file) {
     const auto scenario = scenario::read_scenario(file);
     if (!scenario) {
         FAIL_CHECK(scenario.error().message);
         return;
     }
     INFO(scenario->why);
-    const scenario::Played played = scenario::play(*scenario, scenario::Checkpoints::none, algorithm);
+    const scenario::Played played = scenario::play(*scenario, scenario::Checkpoints::none);
     if (std::getenv("SHOW") != nullptr) {
         for (const std::string& line : played.whole_play) MESSAGE(line);
     }
@@ -57,8 +56,7 @@ void check(const fs::path& file, Algorithm algorithm) {
     const bool expects = std::any_of(scenario->steps.begin(), scenario->steps.end(),
                                      [](const auto& s) { return s.kind == scenario::Step::Kind::expect; });
     CHECK_MESSAGE(expects, file.string(), ": a scenario without an expect can not fail");
-    const scenario::Played again =
-        scenario::play(*scenario, scenario::Checkpoints::at_each_expect, algorithm);
+    const scenario::Played again = scenario::play(*scenario, scenario::Checkpoints::at_each_expect);
     CHECK_MESSAGE(again.transcript == played.transcript, file.string(),
                   ": a planner that is saved and loaded at each expect goes on differently");
 }
@@ -66,10 +64,7 @@ void check(const fs::path& file, Algorithm algorithm) {
 void check_folder(const std::string& folder) {
     for (const fs::path& file : files_of(folder)) {
         const std::string name = file.stem().string();
-        SUBCASE(name.c_str()) {
-            check(file, Algorithm::choose);
-            if (folder != "pipeline") check(file, Algorithm::classic);
-        }
+        SUBCASE(name.c_str()) { check(file); }
     }
 }
 

@@ -220,17 +220,15 @@ TEST_CASE("engines: those of a slower pool have their own times") {
     }
 }
 
-TEST_CASE("engines: the classic policy has pass times and speeds, but no capacities") {
-    for (const Mode mode : {Mode::agg, Mode::disagg}) {
-        INFO(to_string(mode));
-        Setup setup = with_a_slow_engine(mode, false, 12.0);
-        setup.planner.policy.algorithm = Algorithm::classic;
-        const Run run{setup};
-        for (const Role role : roles_in(mode)) {
-            check_role(run, role);
-            CHECK(!run.compare(role).engines.front().capacity_rps);
-        }
-    }
+TEST_CASE("engines: the classic policy lists the engines, and says that it has no models of them") {
+    PlannerConfig config = setup_of(Mode::decode).planner;
+    config.preset = Preset::dynamo;
+    config.policy = dynamo_policy();
+    Fed fed{config};
+    fed.run(1000, {8, 16, 24}, {{"a", 1.0}, {"b", 1.5}});
+    CHECK(fed.survey().note == "The classic policy has no models of single engines.");
+    REQUIRE(fed.compare().engines.size() == 2);
+    CHECK(!fed.compare().engines.front().capacity_rps);
 }
 
 TEST_CASE("engines: one that slows down shows it within a minute, and then settles") {
@@ -317,21 +315,17 @@ TEST_CASE("engines: a chart of many has the slowest and the fastest") {
 }
 
 TEST_CASE("engines: a look changes no state, and a restored planner shows the same") {
-    for (const Algorithm algorithm : {Algorithm::choose, Algorithm::classic}) {
-        PlannerConfig config = setup_of(Mode::decode).planner;
-        config.policy.algorithm = algorithm;
-        Fed fed{config};
-        fed.run(1000, {8, 16, 24}, {{"a", 1.0}, {"b", 1.5}});
-        const auto json = [&fed] {
-            return report::engine_comparison_json(
-                std::vector{report::DeploymentSurvey{"chat", {fed.survey()}}}, true);
-        };
-        const std::string state = fed.planner.save();
-        const std::string shown = json();
-        CHECK(fed.planner.save() == state);
-        fed.planner = plan::Planner::load(state).value();
-        CHECK(json() == shown);
-    }
+    Fed fed;
+    fed.run(1000, {8, 16, 24}, {{"a", 1.0}, {"b", 1.5}});
+    const auto json = [&fed] {
+        return report::engine_comparison_json(std::vector{report::DeploymentSurvey{"chat", {fed.survey()}}},
+                                              true);
+    };
+    const std::string state = fed.planner.save();
+    const std::string shown = json();
+    CHECK(fed.planner.save() == state);
+    fed.planner = plan::Planner::load(state).value();
+    CHECK(json() == shown);
 }
 
 }  // namespace engine_comparison_test

@@ -55,8 +55,8 @@ JOURNALS = {
     "budget/journal/code": Recorded(274, 70, 2, 64, {"decode": 6.0}),
     "etcd/journal": Recorded(52, 6, 0, 64, {"prefill": 3.37}),
 }
-# In these recordings a regular tick delayed the reaction to a breach. Replay reacts at once, so the rest of that segment differs.
-UNVERIFIED = {"dynaplan-decode/journal": 53, "budget/journal/chat": 28, "budget/journal/code": 28}
+# The others ran the rules of release 0.1.0, and the default policy has taken their place.
+OF_DYNAMO = {journal: recorded for journal, recorded in JOURNALS.items() if journal.startswith("dynamo")}
 
 
 class Learned(NamedTuple):
@@ -153,29 +153,33 @@ class Offline(WithCopy):
         data = json.loads(re.search(r'id="data"[^>]*>(.*?)</script', page.read_text(), re.DOTALL)[1])
         self.assertEqual([len(model["samples"]) > 64 for model in data["models"]], [True, True])
 
-    def test_replay_verifies_every_effect(self) -> None:
-        for journal, recorded in JOURNALS.items():
+    def test_replay_verifies_every_effect_of_preset_dynamo(self) -> None:
+        for journal, recorded in OF_DYNAMO.items():
             with self.subTest(journal):
-                summary = self.replay(*self.segments(journal))
-                self.assertEqual((summary["fpm"]["taken"], summary["effects_verified"], summary["published"]),
-                                 (recorded.reports, recorded.effects - UNVERIFIED.get(journal, 0), recorded.decisions))
+                result = json.loads(self.dynaplan("replay", *self.segments(journal), "--json"))
+                summary = result["summary"]
+                self.assertEqual((summary["fpm"]["taken"], summary["effects_verified"], summary["published"], result["changed_decisions"]),
+                                 (recorded.reports, recorded.effects, recorded.decisions, []))
 
-    def test_decisions_differ_only_by_a_faster_reaction(self) -> None:
-        for journal in JOURNALS:
+    def test_replay_lists_what_the_default_policy_decides_in_place_of_the_removed_rules(self) -> None:
+        for journal in JOURNALS.keys() - OF_DYNAMO.keys():
             with self.subTest(journal):
-                changed = json.loads(self.dynaplan("replay", *self.segments(journal), "--json"))["changed_decisions"]
-                self.assertEqual(len(changed), 2 if journal in UNVERIFIED else 0)
-                if changed:
-                    now, before = sorted(changed, key=lambda change: change["t"])
-                    self.assertEqual(now["replayed"], before["recorded"])
-                    self.assertLessEqual(before["t"] - now["t"], 0.25)
+                result, recorded = json.loads(self.dynaplan("replay", *self.segments(journal), "--json")), JOURNALS[journal]
+                self.assertEqual((result["policy"], result["problems"], result["differences"]), ("pipeline", [], []))
+                self.assertEqual((result["summary"]["fpm"]["taken"], result["summary"]["published"]),
+                                 (recorded.reports, recorded.decisions))
+                self.assertRegex(" ".join(result["warnings"]), "written by policy classic revision 1; now running pipeline")
+                self.assertNotRegex(" ".join(result["warnings"]), "empty|ignored")
+                self.assertEqual(bool(result["changed_decisions"]), recorded.decisions > 0)
 
     def test_each_segment_replays_from_its_own_checkpoint(self) -> None:
-        effects = {journal: recorded.effects for journal, recorded in JOURNALS.items()} | {"budget/journal/_budget": 6}
+        effects = {journal: recorded.effects for journal, recorded in OF_DYNAMO.items()} | {"budget/journal/_budget": 6}
         for journal, expected in effects.items():
             with self.subTest(journal):
-                self.assertEqual(sum(self.replay(segment)["effects_verified"] for segment in self.segments(journal)),
-                                 expected - UNVERIFIED.get(journal, 0))
+                self.assertEqual(sum(self.replay(segment)["effects_verified"] for segment in self.segments(journal)), expected)
+        for journal, recorded in JOURNALS.items():
+            with self.subTest(journal):
+                self.assertEqual(sum(self.replay(segment)["fpm"]["taken"] for segment in self.segments(journal)), recorded.reports)
 
     def test_replay_with_other_settings_reads_every_report(self) -> None:
         for journal, recorded in JOURNALS.items():
@@ -220,7 +224,7 @@ class Packed(WithCopy):
                 self.assertEqual((result["problems"], result["differences"], summary["refused"]), ([], [], 0))
                 self.assertEqual((summary["fpm"]["taken"], summary["published"]), (learned.reports, learned.decisions))
                 self.assertNotRegex(warnings, "empty|ignored")
-                if "written by policy pipeline" in warnings:
+                if "written by policy" in warnings:
                     self.assertIsInstance(result["changed_decisions"], list)
                 else:
                     self.assertEqual((summary["effects_verified"], warnings), (learned.effects, ""))
@@ -282,6 +286,7 @@ class Serve(WithCopy):
         """Starts paused and without engines, so all that the planner knows comes from the stored data."""
         folder = self.copy / name
         config = json.loads((folder / "planner.json").read_text()) | {"pause_prefill": True, "pause_decode": True} | settings
+        config.get("policy", {}).pop("algorithm", None)  # the step that the changelog asks for
         config["journal"]["dir"] = str(folder / "journal")
         config["decisions"]["path"] = str(folder / "decisions")
         if "scale_requests" in config:
@@ -390,7 +395,11 @@ class Serve(WithCopy):
             return {role: round(float(value), 2) for role, value in re.findall(name + r'\{.*role="(\w+)".*\} (\S+)', metrics)}
 
         samples = by_role("dynaplan_model_samples")
-        if isinstance(recorded, Learned):
+        if re.search("written by policy classic .*now running pipeline", planner.err.text):
+            # The default policy gets the stored samples, and keeps more passes of the last segment than the removed rules did.
+            stored_samples = recorded.samples if isinstance(recorded, Recorded) else min(recorded.samples.values())
+            self.assertGreaterEqual(min(samples.values()), stored_samples, planner.err.text)
+        elif isinstance(recorded, Learned):
             for role, count in recorded.samples.items():  # another revision may keep other passes of the last segment
                 self.assertAlmostEqual(samples[role], count, delta=0.1 * count, msg=planner.err.text)
         else:

@@ -11,10 +11,14 @@ namespace dynaplan::trained {
 inline constexpr int duration_s = 120;
 inline constexpr double requests_per_window = 100.0;
 
-inline PlannerConfig config_for(Algorithm algorithm, Mode mode = Mode::agg) {
-    PlannerConfig config;
+inline PlannerConfig config_for(Preset preset, Mode mode = Mode::agg) {
+    PlannerConfig config = config_of(preset);
     config.mode = mode;
-    config.policy.algorithm = algorithm;
+    config.optimization_target = OptimizationTarget::sla;
+    config.enable_load_scaling = true;
+    config.load_predictor = LoadPredictor::choose;
+    // That preset takes one pass for each tick.
+    if (preset == Preset::dynamo) config.load_adjustment_interval = Seconds{1.0};
     config.max_gpu_budget = -1;
     config.min_endpoint = 2;
     config.throughput_adjustment_interval = Seconds{20.0};
@@ -30,7 +34,7 @@ inline Fpm report(Mode mode, Role role, std::int64_t i) {
     fpm.worker_id = "7";
     fpm.pass.counter_id = i;
     ScheduledRequests& work = fpm.pass.scheduled;
-    if (role == Role::prefill || (mode == Mode::agg && i % 2 == 0)) {
+    if (role == Role::prefill || (mode == Mode::agg && i % 3 == 1)) {
         work.num_prefill_requests = 1;
         work.sum_prefill_tokens = 700 + 100 * (i % 7);
     }
@@ -75,8 +79,8 @@ inline int run(plan::Planner& planner, int from_s, int to_s) {
     return ticks;
 }
 
-inline plan::Planner planner(Algorithm algorithm, Mode mode = Mode::agg) {
-    plan::Planner made{config_for(algorithm, mode)};
+inline plan::Planner planner(Preset preset, Mode mode = Mode::agg) {
+    plan::Planner made{config_for(preset, mode)};
     run(made, 0, duration_s);
     return made;
 }

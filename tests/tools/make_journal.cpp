@@ -40,11 +40,13 @@ PerRole<Replicas> at_start(const Options& o) {
 }
 
 PlannerConfig config_for(const Options& o) {
-    PlannerConfig c = config_of(Preset::dynaplan);
+    // The engines report one pass of many, from which the default policy could not measure the load.
+    PlannerConfig c = config_of(Preset::dynamo);
+    c.optimization_target = OptimizationTarget::sla;
+    c.enable_load_scaling = true;
     c.max_gpu_budget = o.budget;
     c.prefill_engine_num_gpu = c.decode_engine_num_gpu = 1;
     c.load_predictor = LoadPredictor::kalman;
-    c.policy.demand = DemandSource::windows;  // its engines report one pass of many: that counts no requests
     for (const Role role : all_roles) {
         c.capabilities[role].max_num_batched_tokens = 8192;
         c.capabilities[role].max_num_seqs = 256;

@@ -5,6 +5,7 @@
 
 #include "app/config/config_value.hpp"
 #include "app/config/config_words.hpp"
+#include "core/fields/removed_settings.hpp"
 #include "core/text.hpp"
 
 namespace dynaplan::app {
@@ -102,6 +103,7 @@ std::string known_mistake(const std::string& name) {
 }
 
 void unknown(Origin at, bool allow_unknown, Gathered& out) {
+    if (is_removed_switch(at.name)) return report(out, at, std::string{removed_switch_message});
     // Without a space after its colon, a field's value is part of the name.
     if (const auto colon = at.name.find(':'); colon != std::string::npos) {
         const Row row = find_row(at.name.substr(0, colon));

@@ -36,21 +36,13 @@ TraceResult<TrafficHistory> traffic_history_of(RequestFiles trace, Seconds inter
         trace.clock == wire::TraceClock::dates ||
         (trace.clock == wire::TraceClock::absolute && rules.empty == wire::EmptyWindows::zeros);
     wire::TrafficWindows windows{interval, from_first_row ? trace.period.first : TimePoint{}, windows_max};
-    TrafficHistory history{std::move(trace), {}, {}, {}};
+    TrafficHistory history{std::move(trace), {}};
     history.totals.span = history.period.end - history.period.first;
-    bool has_means = false;
     const auto read = history.for_each([&](const wire::Arrivals& row) {
         windows.add(row);
         history.totals.add(row.requests, row.isl, row.osl);
-        if (row.requests == 1.0) {
-            history.isl.add(row.isl);
-            history.osl.add(row.osl);
-        } else if (row.requests > 0.0) {
-            has_means = true;
-        }
     });
     if (!read) return tl::unexpected{TraceError{read.error(), true}};
-    if (has_means) history.isl = history.osl = LengthHistogram{};
     history.traffic = windows.finish(rules);
     return history;
 }

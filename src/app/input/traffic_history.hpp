@@ -10,7 +10,6 @@
 
 #include "app/input/request_files.hpp"
 #include "app/input/trace_totals.hpp"
-#include "core/length_histogram.hpp"
 #include "core/result.hpp"
 #include "wire/trace/traffic_windows.hpp"
 
@@ -18,9 +17,6 @@ namespace dynaplan::app {
 
 struct TrafficHistory : RequestFiles {
     wire::WindowedTraffic traffic;
-    // Of traces that tell of each request by itself; empty where a row has the mean of several.
-    LengthHistogram isl;
-    LengthHistogram osl;
     TraceTotals totals{};
 
     // "20 windows of 180 s, 12031 requests, from trace.jsonl (Mooncake JSONL)".

@@ -103,10 +103,6 @@ Result<WarmUp> read_warm_up(const AppConfig& config, const HistoryReader& read_h
     for (const std::string& remark : history->remarks())
         warm_up.warnings.push_back("load_predictor_warmup_trace: " + remark);
     warm_up.windows = std::move(history->traffic.windows);
-    if (!warm_up.windows.empty()) {  // told once for all of them
-        warm_up.windows.back().isl_buckets = history->isl.buckets();
-        warm_up.windows.back().osl_buckets = history->osl.buckets();
-    }
     return warm_up;
 }
 

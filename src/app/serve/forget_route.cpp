@@ -50,7 +50,7 @@ net::HttpResponse answer_forget(const std::vector<ServedDeployment*>& deployment
     ServedDeployment& deployment = *deployments.front();
     runtime::Service& service = deployment.service();
     if (!uses_pipeline(service.planner().config()))
-        return refuse("the classic policy has no tuning; see policy.algorithm");
+        return refuse("the classic policy has no tuning; see preset and optimization_target");
     const double now = Seconds{Millis{static_cast<double>(service.wall_ms())}}.count();
     const auto period = ledger::forgotten_period(body, now);
     if (!period) return refuse(period.error().message);

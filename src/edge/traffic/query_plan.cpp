@@ -15,8 +15,6 @@ std::string_view to_string(Asked what) {
         case Asked::duration: return "request duration";
         case Asked::hit_rate: return "KV hit rate";
         case Asked::accept_length: return "accept length";
-        case Asked::isl_buckets: return "ISL histogram";
-        case Asked::osl_buckets: return "OSL histogram";
         case Asked::labels: return "labels";
         case Asked::phases: return "requests by phase";
         case Asked::outputs: return "outputs";

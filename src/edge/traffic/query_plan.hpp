@@ -28,8 +28,6 @@ enum class Asked : std::uint8_t {
     duration,
     hit_rate,
     accept_length,
-    isl_buckets,
-    osl_buckets,
     labels,
     phases,
     outputs,

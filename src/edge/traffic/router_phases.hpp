@@ -32,14 +32,6 @@ public:
         return std::max((*mean * *outputs - twice()) / (*outputs - twice()), 1.0);
     }
 
-    [[nodiscard]] LengthBuckets osl_buckets(LengthBuckets buckets) const {
-        const auto first =
-            static_cast<std::size_t>(std::ranges::lower_bound(buckets.up_to, 1.0) - buckets.up_to.begin());
-        if (first < buckets.requests.size())
-            buckets.requests[first] = std::max(buckets.requests[first] - twice(), 0.0);
-        return buckets;
-    }
-
     void warn_if_unlabelled(std::vector<std::string>& remarks) const {
         if (!unlabelled_) return;
         remarks.emplace_back(

@@ -35,21 +35,6 @@ std::vector<const Series*> ours(const std::vector<Series>& all, const std::strin
     return out;
 }
 
-// Processes of other versions may have other ranges: then there is no common distribution.
-void add_spread(const wire::HistogramSeries& series, double share, std::optional<LengthBuckets>& out) {
-    if (!out) out.emplace(LengthBuckets{series.bounds, std::vector<double>(series.bounds.size())});
-    if (out->up_to != series.bounds) {
-        out->up_to.clear();
-        out->requests.clear();
-        return;
-    }
-    double below = 0.0;
-    for (std::size_t i = 0; i < series.up_to.size(); ++i) {
-        out->requests[i] += (series.up_to[i] - below) * share;
-        below = series.up_to[i];
-    }
-}
-
 }  // namespace
 
 wire::WantedMetrics wanted_metrics(MetricsOf of) {
@@ -159,17 +144,15 @@ std::string ScrapeHistory::tally(const Process& process, TimePoint now, Seconds 
 }
 
 void ScrapeHistory::add_histograms(const wire::MetricsPage& increase, double share, Tally& out) const {
-    const auto add = [&](const std::string& name, Mean& mean,
-                         std::optional<LengthBuckets>* spread = nullptr) {
+    const auto add = [&](const std::string& name, Mean& mean) {
         const bool by_model = has_models(settings_.of) && name != kv_hit_rate;
         for (const wire::HistogramSeries* series : ours(increase.histograms, name, selector_, by_model)) {
             mean.sum += series->sum * share;
             mean.count += series->count * share;
-            if (spread != nullptr) add_spread(*series, share, *spread);
         }
     };
-    add(metric(settings_.of, input_tokens), out.isl, &out.isl_spread);
-    add(metric(settings_.of, output_tokens), out.osl, &out.osl_spread);
+    add(metric(settings_.of, input_tokens), out.isl);
+    add(metric(settings_.of, output_tokens), out.osl);
     add(metric(settings_.of, ttft_seconds), out.ttft);
     add(metric(settings_.of, itl_seconds), out.itl);
     add(std::string{kv_hit_rate}, out.hit_rate);
@@ -200,8 +183,6 @@ TrafficAnswer ScrapeHistory::answer(const Tally& all, Seconds window) {
     traffic.kv_hit_rate = all.hit_rate.value();
     traffic.ttft = in_ms(all.ttft);
     traffic.itl = in_ms(all.itl);
-    traffic.isl_buckets = all.isl_spread.value_or(LengthBuckets{});
-    traffic.osl_buckets = all.phases.osl_buckets(all.osl_spread.value_or(LengthBuckets{}));
     out.traffic = Reading<Traffic>::known(traffic);
     return out;
 }

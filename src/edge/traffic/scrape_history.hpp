@@ -75,7 +75,6 @@ private:
         bool matched = false;                       // some series of the counters were ours
         std::vector<wire::MetricLabels> strangers;  // of processes where none was
         Mean isl, osl, ttft, itl, hit_rate;
-        std::optional<LengthBuckets> isl_spread, osl_spread;
         RouterPhases phases;
     };
 

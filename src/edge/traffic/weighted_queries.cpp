@@ -10,7 +10,6 @@
 #include "traffic/promql.hpp"
 #include "traffic/router_phases.hpp"
 #include "traffic/self_check.hpp"
-#include "wire/metrics/metric_value.hpp"
 
 namespace dynaplan::traffic {
 
@@ -55,27 +54,6 @@ std::optional<double> number_if_any(Answers answers, Asked what) {
     return number_of(*answered).value_or(std::nullopt);
 }
 
-// The answer has one series for each bound, whose value counts everything up to it. Where increase() has made
-// a longer bucket a little smaller than a shorter one, the difference counts as nobody.
-LengthBuckets buckets_if_any(Answers answers, Asked what) {
-    const Answered* answered = find(answers, what);
-    if (answered == nullptr || !problem_with(*answered).empty()) return {};
-    std::map<double, double> up_to;
-    for (const wire::PrometheusSeries& series : answered->answer.series) {
-        const auto bound = wire::parse_metric_value(wire::label(series.labels, "le"));
-        if (!bound || !(*bound >= 0.0) || !std::isfinite(series.value) || series.value < 0.0) return {};
-        up_to[*bound] += series.value;
-    }
-    LengthBuckets out;
-    double counted = 0.0;
-    for (const auto& [bound, requests] : up_to) {
-        out.up_to.push_back(bound);
-        out.requests.push_back(std::max(requests - counted, 0.0));
-        counted = std::max(counted, requests);
-    }
-    return counted > 0.0 ? out : LengthBuckets{};
-}
-
 RouterPhases phases_if_any(Answers answers) {
     RouterPhases phases;
     if (const Answered* answered = find(answers, Asked::phases)) {
@@ -112,9 +90,7 @@ public:
                                {Asked::osl, ours.mean(name(output_tokens))},
                                {Asked::ttft, ours.mean(name(ttft_seconds))},
                                {Asked::itl, ours.mean(name(itl_seconds))},
-                               {Asked::hit_rate, any_model.mean(std::string{kv_hit_rate})},
-                               {Asked::isl_buckets, ours.total(name(input_tokens) + "_bucket", "le")},
-                               {Asked::osl_buckets, ours.total(name(output_tokens) + "_bucket", "le")}};
+                               {Asked::hit_rate, any_model.mean(std::string{kv_hit_rate})}};
         if (settings_.engines) out.push_back({Asked::accept_length, accept_length_query(covered)});
         if (settings_.of == MetricsOf::router && settings_.disaggregated) {
             out.push_back({Asked::phases, ours.total(name(input_tokens) + "_count", "phase")});
@@ -165,7 +141,6 @@ public:
         if (std::string problem = read_lengths(answers, phases, traffic); !problem.empty())
             return TrafficAnswer::unknown(std::move(problem), traffic.num_req);
         read_rest(answers, traffic);
-        traffic.osl_buckets = phases.osl_buckets(buckets_if_any(answers, Asked::osl_buckets));
         out.traffic = Reading<Traffic>::known(traffic);
         return out;
     }
@@ -254,7 +229,6 @@ private:
         traffic.ttft = in_ms(Asked::ttft);
         traffic.itl = in_ms(Asked::itl);
         traffic.accept_length = number_if_any(answers, Asked::accept_length);
-        traffic.isl_buckets = buckets_if_any(answers, Asked::isl_buckets);
     }
 
     WeightedSettings settings_;

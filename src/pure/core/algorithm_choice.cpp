@@ -1,6 +1,5 @@
 #include "core/algorithm_choice.hpp"
 
-#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -9,11 +8,6 @@
 namespace dynaplan {
 
 namespace {
-
-// Enumerated policy fields that have a meaning in the pipeline. All numeric policy fields have one.
-constexpr auto shared_switches =
-    std::to_array<std::string_view>({"algorithm", "trigger", "scale_to_zero", "equal_decision",
-                                     "forecast_study", "kalman_warmup", "warmup_trace", "arima_search"});
 
 constexpr auto need_default_policy = std::to_array<DefaultPolicySetting>({
     {"pools", UnderClassic::invalid},
@@ -38,43 +32,15 @@ constexpr auto need_default_policy = std::to_array<DefaultPolicySetting>({
 });
 
 std::string classic_policy_cause(const PlannerConfig& config) {
-    if (config.preset == Preset::dynamo) return "preset: dynamo";
-    if (config.easy()) return "optimization_target";
-    if (config.policy.algorithm == Algorithm::classic) return "policy.algorithm";
-    return changed_classic_switches(config).front();
+    return config.follows_dynamo() ? "preset: dynamo" : "optimization_target";
 }
 
 }  // namespace
 
-std::vector<std::string> changed_classic_switches(const PlannerConfig& config) {
-    const PlannerConfig defaults;
-    std::vector<std::string> changed;
-    for (const Field& field : planner_fields()) {
-        if (field.section != "policy" || field.type != FieldType::enumeration) continue;
-        if (std::ranges::find(shared_switches, field.name) != shared_switches.end()) continue;
-        if (field.get(config) != field.get(defaults)) changed.push_back(field.path());
-    }
-    return changed;
-}
-
-bool uses_pipeline(const PlannerConfig& config) {
-    return config.preset == Preset::dynaplan && config.policy.algorithm == Algorithm::choose &&
-           !config.easy() && changed_classic_switches(config).empty();
-}
-
-std::vector<Problem> switch_warnings(const PlannerConfig& config) {
-    std::vector<Problem> warnings;
-    if (config.policy.algorithm != Algorithm::choose || config.easy() || config.preset == Preset::dynamo)
-        return warnings;
-    for (const std::string& name : changed_classic_switches(config))
-        warnings.push_back({name,
-                            "selects the classic policy; remove it to use the default policy, or set "
-                            "policy.algorithm: classic"});
-    return warnings;
-}
+bool uses_pipeline(const PlannerConfig& config) { return !config.follows_dynamo() && !config.easy(); }
 
 std::vector<Problem> algorithm_warnings(const PlannerConfig& config) {
-    std::vector<Problem> warnings = switch_warnings(config);
+    std::vector<Problem> warnings;
     const auto unused = [&](std::initializer_list<const char*> names, const char* why) {
         for (const char* name : names) {
             const Field& field = *find_field(name);
@@ -87,8 +53,9 @@ std::vector<Problem> algorithm_warnings(const PlannerConfig& config) {
                    "has no effect while target_utilization is set");
         else if (config.ttft_percentile && config.itl_percentile)
             unused({"slo_attainment"}, "has no effect while both ttft_percentile and itl_percentile are set");
-    } else if (config.preset == Preset::dynamo && config.policy.algorithm == Algorithm::choose &&
-               !config.easy()) {
+    } else if (config.easy()) {
+        unused({"ttft_percentile", "itl_percentile"}, "has no effect unless optimization_target is sla");
+    } else if (config.policy.algorithm == Algorithm::choose) {
         warnings.push_back(
             {"policy.algorithm", "has no effect: preset dynamo always uses the classic policy"});
     }

@@ -12,16 +12,10 @@
 
 namespace dynaplan {
 
-// The rule switches of the classic policy that differ from the default preset, as dotted field names.
-[[nodiscard]] std::vector<std::string> changed_classic_switches(const PlannerConfig&);
-
-// False for `preset: dynamo`, `policy.algorithm: classic`, a threshold target or a changed rule switch.
+// False for `preset: dynamo` and for a threshold target.
 [[nodiscard]] bool uses_pipeline(const PlannerConfig&);
 
-// One for each rule switch that selects the classic policy, although nothing else asks for that policy.
-[[nodiscard]] std::vector<Problem> switch_warnings(const PlannerConfig&);
-
-// Those, and the settings that another setting leaves without effect.
+// The settings that another setting leaves without effect.
 [[nodiscard]] std::vector<Problem> algorithm_warnings(const PlannerConfig&);
 
 // What happens if a setting that needs the default policy is used with the classic one.

@@ -93,11 +93,10 @@ struct PlannerConfig {
     std::uint64_t rules_left_out = 0;
 
     [[nodiscard]] bool easy() const { return optimization_target != OptimizationTarget::sla; }
-    // Demand is read from engines' reports between two readings of the traffic. Decode engines alone see no
-    // arrivals.
-    [[nodiscard]] bool follows_arrivals() const {
-        return policy.demand == DemandSource::reports && enable_throughput_scaling && !easy() &&
-               mode != Mode::decode;
+    // The rules of Dynamo's planner apply, with their known weaknesses.
+    [[nodiscard]] bool follows_dynamo() const { return preset == Preset::dynamo; }
+    [[nodiscard]] ForecastBound forecast_bound() const {
+        return follows_dynamo() ? ForecastBound::none : ForecastBound::zero;
     }
     [[nodiscard]] Replicas minimum(Role role) const {
         const auto& own = role == Role::prefill ? prefill_min_endpoint : decode_min_endpoint;

@@ -69,9 +69,8 @@ enum class Room : std::uint8_t {
 // What keeps a role from following a proposal, as the planner's guard sees it at this tick. The rules apply
 // it in the `guard` stage of the last clamp; empty under the reference's contract.
 struct Restraint {
-    std::optional<Reason> closed;    // no growth beyond the standing target: an earlier change is not through
-    bool frozen = false;             // not even minimum or floor: a decision is not acknowledged yet
-    std::int64_t lower_windows = 0;  // throughput windows in a row, before this one, that asked for less
+    std::optional<Reason> closed;  // no growth beyond the standing target: an earlier change is not through
+    bool frozen = false;           // not even minimum or floor: a decision is not acknowledged yet
     std::optional<TimePoint> lower_since;  // load only: since when every load tick asked for less
     std::optional<Reason> shrink_blocked;  // engines are missing: their load is not known
     // The ready count is what has been heard, while more may be there: it says nothing about the minimum.
@@ -79,12 +78,6 @@ struct Restraint {
     // Load scaling alone waits: what survivors would carry, or what the last growth does, cannot be seen yet.
     std::optional<Reason> load_shrink_blocked;
     std::optional<Reason> load_growth_blocked;
-    // The most that a forecast of the last ten minutes needed, with a margin.
-    std::optional<Replicas> shrink_at_least;
-    // The same where demand is read from reports, for a load that stays and for one that falls; what has
-    // grown stays for a while.
-    std::optional<Replicas> steady_shrink_at_least;
-    std::optional<Replicas> falling_shrink_at_least;
     std::optional<Replicas>
         growth_at_least;  // while settling, a growing target is at least this, plus the step
     // A fleet that has fallen silent as a whole is not set to less than it was known to be.
@@ -134,7 +127,6 @@ struct TickInput {
     PerRole<Restraint> restraint;
     std::optional<Seconds> startup;  // measured, the longest of the mode's roles
     Seconds startup_expected{0.0};   // of capacity that is ordered now; likewise
-    PerRole<Seconds> starting_for;   // since when the oldest replicas that have not started were ordered
     PerRole<std::optional<double>>
         ranks;  // engines of a replica, its data-parallel ranks; empty: none is known
     const ScheduleSet* schedule = nullptr;  // sorted by begin, without ranges that have ended
@@ -172,9 +164,7 @@ struct TickResult : TickFindings {
     PerRole<Needs> needs;                       // in the same unit
     std::vector<PoolNeeds> pool_needs;          // in the order of the configuration
     PerRole<std::optional<NodeAsk>> node_asks;  // empty with a choice of pools
-    // What the forecast needs, with a margin; empty without a throughput pass that decided.
-    PerRole<std::optional<Replicas>> needed_with_margin;
-    PerRole<std::optional<Room>> room;  // empty: the load pass did not run, or knows nothing
+    PerRole<std::optional<Room>> room;          // empty: the load pass did not run, or knows nothing
     // Pipeline policy only. Engines are positions in the FPM snapshot; the planner adds their names.
     PerRole<std::optional<std::size_t>> hot_engine;
     PerRole<std::optional<std::size_t>> slow_engine;

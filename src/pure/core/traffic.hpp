@@ -4,16 +4,15 @@
 #include <optional>
 #include <vector>
 
+#include "core/archive.hpp"
 #include "core/units.hpp"
 
 namespace dynaplan {
 
-// Requests by their length: requests[i] of them have up to up_to[i] tokens and more than the bound before.
-// Both lists are equally long, the bounds rise, and the last one may be infinite. Empty: nobody counted.
-struct LengthBuckets {
+// Earlier releases stored two histograms of lengths with the traffic.
+struct StoredLengthBuckets {
     std::vector<double> up_to;
     std::vector<double> requests;
-    bool operator==(const LengthBuckets&) const = default;
     template <class Archive>
     void archive(Archive& a) {
         a(up_to, requests);
@@ -30,12 +29,10 @@ struct Traffic {
     std::optional<Millis> itl;
     std::optional<Seconds> request_duration{};  // mean, from arrival to the last token
     std::optional<double> accept_length{};      // tokens that a pass yields per request, with speculation
-    LengthBuckets isl_buckets{};
-    LengthBuckets osl_buckets{};
     template <class Archive>
     void archive(Archive& a) {
-        a(duration, num_req, isl, osl, kv_hit_rate, ttft, itl, request_duration, accept_length, isl_buckets,
-          osl_buckets);
+        a(duration, num_req, isl, osl, kv_hit_rate, ttft, itl, request_duration, accept_length,
+          Dropped<StoredLengthBuckets>{}, Dropped<StoredLengthBuckets>{});
     }
 };
 

@@ -3,7 +3,7 @@
 // on log1p(max(0, value)) and the forecast is max(0, expm1(level)).
 //
 // Policies. `kalman_warmup: last_value` answers the last value until `kalman_min_points` values are stored.
-// `forecast_bound: zero` also holds in the filter: a level that falls below 0 is set to 0, in the forecast
+// ForecastBound::zero also holds in the filter: a level that falls below 0 is set to 0, in the forecast
 // and in the update that follows, and a falling trend is dropped with it, because a series that stands at 0
 // does not fall any further. So the values that come when load returns are compared with 0 and no trend,
 // never with a negative level that they would have to work off first (case A12). The covariance is left as it

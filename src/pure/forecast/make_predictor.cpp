@@ -32,7 +32,7 @@ ArimaConfig searching_again(const PlannerConfig& c, Studies studies) {
 
 std::unique_ptr<Predictor> make_seasonal_arima(const PlannerConfig& c, Studies studies) {
     const SeasonalArimaConfig config{searching_again(c, studies), c.throughput_adjustment_interval};
-    return std::make_unique<SeasonalArima>(config, c.policy.forecast_bound);
+    return std::make_unique<SeasonalArima>(config, c.forecast_bound());
 }
 
 // The reference's knows no waves, and searches once for good.
@@ -40,19 +40,19 @@ std::unique_ptr<Predictor> make_arima(const PlannerConfig& c, Studies studies) {
     if (c.policy.arima_search == ArimaSearch::strict) return make_seasonal_arima(c, studies);
     ArimaConfig config = arima_config(c);
     config.studies = studies;
-    return std::make_unique<Arima>(config, c.policy.forecast_bound);
+    return std::make_unique<Arima>(config, c.forecast_bound());
 }
 
 std::unique_ptr<Predictor> make_prophet(const PlannerConfig& c) {
     const ProphetConfig config{c.prophet_window_size, c.throughput_adjustment_interval,
                                c.load_predictor_log1p};
-    return std::make_unique<Prophet>(config, c.policy.forecast_bound);
+    return std::make_unique<Prophet>(config, c.forecast_bound());
 }
 
 // The one that answers before there is anything to compare stands first. ARIMA takes part twice, also with
 // the waves of days and weeks, where the history is long enough to see them.
 std::vector<Candidate> candidates(const PlannerConfig& c) {
-    const ForecastBound bound = c.policy.forecast_bound;
+    const ForecastBound bound = c.forecast_bound();
     std::vector<Candidate> all{
         {"kalman", [c, bound](Studies) { return std::make_unique<Kalman>(kalman_config(c), bound); }},
         {"constant", [bound](Studies) { return std::make_unique<Constant>(bound); }},
@@ -67,7 +67,7 @@ std::vector<Candidate> candidates(const PlannerConfig& c) {
 }  // namespace
 
 std::unique_ptr<Predictor> make_predictor(const PlannerConfig& c) {
-    const ForecastBound bound = c.policy.forecast_bound;
+    const ForecastBound bound = c.forecast_bound();
     switch (c.load_predictor) {
         case LoadPredictor::constant: return std::make_unique<Constant>(bound);
         case LoadPredictor::arima: return make_arima(c, studies_of(c));

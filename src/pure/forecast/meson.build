@@ -4,7 +4,7 @@ forecast_units = custom_target(command: unify, output: units.format('forecast').
     'arima/quasi_newton.cpp', 'arima/seasonal_arima.cpp', 'auto.cpp', 'backtest.cpp', 'base/predictor.cpp', 'kalman.cpp',
     'load/calendar.cpp', 'load/load_series.cpp', 'load/patterns.cpp', 'load/recurrence.cpp',
     'make_predictor.cpp', 'outlook.cpp', 'prophet/lasso.cpp', 'prophet/prophet.cpp', 'prophet/prophet_fit.cpp',
-    'prophet/prophet_terms.cpp', 'trend.cpp'))
+    'prophet/prophet_terms.cpp'))
 forecast_lib = static_library('forecast', forecast_units,
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, eigen_dep],
   override_options: numeric_options)

@@ -27,12 +27,11 @@ namespace dynaplan::model {
 }
 
 // Time until `tokens` prompt tokens are through, in passes of at most max_num_batched_tokens beside
-// `decode_kv` KV tokens of decode work (0 for a prefill engine). No tokens take no time, or that of an empty
-// pass where the fit says so (`estimate_floor`). The full chunks are alike, so the walk over them has a
-// closed form.
+// `decode_kv` KV tokens of decode work (0 for a prefill engine). No tokens take no time. The full chunks are
+// alike, so the walk over them has a closed form.
 [[nodiscard]] inline double time_to_prefill(const Fit& fit, double tokens,
                                             std::int64_t max_num_batched_tokens, double decode_kv) {
-    if (!(tokens > 0.0)) return fit.idle_costs_a_pass ? fit(0.0, decode_kv) : 0.0;
+    if (!(tokens > 0.0)) return 0.0;
     const auto chunk = static_cast<double>(max_num_batched_tokens);
     const double full = chunks_before_last(tokens / chunk);
     return full * fit(chunk, decode_kv) + fit(tokens - full * chunk, decode_kv);

@@ -107,28 +107,10 @@ Solution first_only(const Moments& m) {
     return solution_of(m, m.with_wall_0 / m.spread_0, 0, 1);
 }
 
-Solution second_only(const Moments& m) {
-    if (m.spread_1 <= 0) return solution_of(m, 0, 0, 0);
-    return solution_of(m, 0, m.with_wall_1 / m.spread_1, 1);
-}
-
 }  // namespace
 
 Solution least_squares(const Moments& m, int features) {
     return features == 1 ? first_only(m) : two_features(m);
-}
-
-Solution nonnegative_least_squares(const Moments& m, int features) {
-    const Solution free = least_squares(m, features);
-    if (free.coefficient_0 >= 0 && free.coefficient_1 >= 0) return free;
-    const Solution flat = solution_of(m, 0, 0, 0);
-    const Solution first = m.with_wall_0 > 0 ? first_only(m) : flat;
-    if (features == 1) return first;
-    const Solution second = m.with_wall_1 > 0 ? second_only(m) : flat;
-    // The face that explains more: the drop of the residual sum of squares is with_wall^2 / spread.
-    const long double drop_0 = first.rank == 1 ? m.with_wall_0 * m.with_wall_0 / m.spread_0 : 0;
-    const long double drop_1 = second.rank == 1 ? m.with_wall_1 * m.with_wall_1 / m.spread_1 : 0;
-    return drop_0 >= drop_1 ? first : second;
 }
 
 SingularValues singular_values(const Moments& m) {

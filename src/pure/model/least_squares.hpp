@@ -5,7 +5,6 @@
 // of spreads.
 #pragma once
 
-#include "core/policy.hpp"
 #include "model/moments.hpp"
 
 namespace dynaplan::model {
@@ -18,9 +17,6 @@ struct Solution {
 };
 
 Solution least_squares(const Moments&, int features);
-
-// The same under coefficients >= 0: with at most two features the optimum is the free one, or lies on a face.
-Solution nonnegative_least_squares(const Moments&, int features);
 
 struct SingularValues {
     double largest = 0.0;

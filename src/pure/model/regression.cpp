@@ -1,6 +1,5 @@
 #include "model/regression.hpp"
 
-#include <algorithm>
 #include <cmath>
 
 namespace dynaplan::model {
@@ -10,7 +9,6 @@ namespace {
 // A coefficient of the decode model's request count is relaxed: so close to zero it is kept, beyond that set
 // to zero.
 constexpr double relaxed_tolerance = 1e-6;
-constexpr double reference_floor = 1e-6;  // seconds
 
 // Written member by member into its place: a copy of what was just written would be waited for.
 void take(const Solution& s, Fit& fit) {
@@ -34,21 +32,12 @@ void fit_or_reject(const Moments& m, ModelKind kind, Fit& fit) {
     }
 }
 
-// A line that cuts the axis below zero says nothing of passes smaller than those it was drawn through: none
-// is predicted to be faster than the fastest that was seen. A line with an intercept needs no such floor, and
-// must not have one: engines that have only been seen under load would be taken to be as slow when empty.
-double floor_of_range(const SampleStore& store, double intercept) {
-    return intercept < 0.0 ? std::max(reference_floor, store.wall_min()) : reference_floor;
-}
-
 }  // namespace
 
 Regression::Regression(const ModelSettings& s)
     : kind_{s.kind},
       min_observations_{s.min_observations},
-      regression_fit_{s.regression_fit},
-      estimate_floor_{s.estimate_floor},
-      store_{StoreSettings{features_of(s.kind), s.window, s.buckets, s.retirement, s.axis_bounds}} {}
+      store_{StoreSettings{features_of(s.kind), s.window, s.buckets}} {}
 
 void Regression::add(std::int64_t x0, std::int64_t x1, double wall) {
     store_.add(x0, x1, wall);
@@ -66,14 +55,7 @@ void Regression::refit(Fit& fit) const {
         fit.state = FitState::not_finite;
         return;
     }
-    if (regression_fit_ == RegressionFit::ols) {
-        fit_or_reject(m, kind_, fit);
-    } else {
-        take(nonnegative_least_squares(m, features_of(kind_)), fit);
-    }
-    fit.floor =
-        estimate_floor_ == EstimateFloor::reference ? reference_floor : floor_of_range(store_, fit.intercept);
-    fit.idle_costs_a_pass = estimate_floor_ == EstimateFloor::fit_range;
+    fit_or_reject(m, kind_, fit);
 }
 
 std::optional<double> Regression::residual() const {

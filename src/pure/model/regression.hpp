@@ -1,14 +1,13 @@
 // How long a pass takes: wall time as a linear function of one or two features, fitted lazily over a sample
 // store.
 //
-// States of a fit: too few samples; a sample that is not finite; rejected (a negative coefficient, which only
-// `regression_fit: ols` does); accepted. Sources: specification, core semantics 4.1 and 4.4.
+// States of a fit: too few samples; a sample that is not finite; rejected (a negative coefficient);
+// accepted. Sources: specification, core semantics 4.1 and 4.4.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
-#include "core/policy.hpp"
 #include "model/least_squares.hpp"
 #include "model/sample_store.hpp"
 
@@ -30,7 +29,6 @@ struct Fit {
     double coefficient_1 = 0.0;
     double intercept = 0.0;
     double floor = 1e-6;
-    bool idle_costs_a_pass = false;  // no tokens still take the time of an empty pass
     int rank = 0;
 
     [[nodiscard]] bool accepted() const { return state == FitState::accepted; }
@@ -45,12 +43,6 @@ struct ModelSettings {
     std::int64_t window = 64;  // samples, and values of the counted averages
     std::int64_t buckets = 16;
     std::int64_t min_observations = 5;
-    Retirement retirement = Retirement::oldest;
-    AxisBounds axis_bounds = AxisBounds::robust;
-    RegressionFit regression_fit = RegressionFit::nonnegative;
-    EstimateFloor estimate_floor = EstimateFloor::fit_range;
-    Averages averages = Averages::timed;
-    Seconds averages_window{60.0};
 };
 
 class Regression {
@@ -68,8 +60,6 @@ public:
         }
         return fit_;
     }
-    // The same into a place of the caller's, whether samples came or not.
-    void refit(Fit&) const;
     // Mean difference between the samples and the accepted line, as a share of the samples; O(samples).
     [[nodiscard]] std::optional<double> residual() const;
     [[nodiscard]] const SampleStore& store() const { return store_; }
@@ -81,10 +71,10 @@ public:
     }
 
 private:
+    void refit(Fit&) const;
+
     ModelKind kind_;
     std::int64_t min_observations_;
-    RegressionFit regression_fit_;
-    EstimateFloor estimate_floor_;
     SampleStore store_;
     mutable Fit fit_;
     mutable bool stale_ = true;

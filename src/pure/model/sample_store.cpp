@@ -7,18 +7,6 @@
 
 namespace dynaplan::model {
 
-namespace {
-
-// Robust bounds run between this quantile of the samples and its mirror image, and stand back until there are
-// enough samples to have quantiles. They are looked at again after half a window while it fills, then after
-// eight windows, and stay where neither end has moved by a quarter of a bucket: finding quantiles and filing
-// all samples anew costs as much as some fifty observations.
-constexpr double high_quantile = 0.95;
-constexpr std::int64_t windows_between_looks = 8;
-constexpr double move_least = 0.25;  // buckets
-
-}  // namespace
-
 SampleStore::SampleStore(const StoreSettings& settings) : settings_{settings} {
     DYNAPLAN_ASSERT(settings.features == 1 || settings.features == 2);
     DYNAPLAN_ASSERT(settings.window >= 1 && settings.buckets >= 1);
@@ -31,7 +19,6 @@ SampleStore::SampleStore(const StoreSettings& settings) : settings_{settings} {
     buckets_.resize(static_cast<std::size_t>(settings.features == 1 ? per_axis_ : per_axis_ * per_axis_));
     ranks_.resize(padded(buckets_.size()));
     order_.resize(slots_.size());
-    if (settings.axis_bounds == AxisBounds::robust) scratch_.resize(slots_.size());
 }
 
 // Every report passes through here. The members of a slot are written one by one: a copy of a whole sample
@@ -42,15 +29,13 @@ void SampleStore::add(std::int64_t x0, std::int64_t x1, double wall) {
     slot.sample.x[0] = x0;
     slot.sample.x[1] = x1;
     slot.sample.wall = wall;
-    slot.arrival = arrivals_++;
     slot.next_in_bucket = none;
-    if (bounds_due(x0, x1)) revise_bounds(slot.sample);
+    if (outside(0, x0) || (settings_.features == 2 && outside(1, x1))) revise_bounds(slot.sample);
 
     append(free, bucket_of(x0, x1));
     ++size_;
     sums_follow_ = sums_follow_ && ++unasked_ <= settings_.window;
     if (sums_follow_) sums_.add(x0, x1, wall);
-    if (wall < wall_min_) wall_min_ = wall;
     if (size_ > settings_.window) {
         retire();
     } else {
@@ -58,22 +43,8 @@ void SampleStore::add(std::int64_t x0, std::int64_t x1, double wall) {
     }
 }
 
-inline bool SampleStore::bounds_due(std::int64_t x0, std::int64_t x1) {
-    if (settings_.axis_bounds == AxisBounds::robust && size_ >= robust_samples_min)
-        return --until_bounds_ <= 0;
-    if (outside(0, x0)) return true;
-    return settings_.features == 2 && outside(1, x1);
-}
-
 [[gnu::cold]] void SampleStore::revise_bounds(const Sample& s) {
-    const bool robust = settings_.axis_bounds == AxisBounds::robust && size_ >= robust_samples_min;
-    const bool moved = robust ? fit_bounds_to_samples() : widen(s);
-    if (!moved || size_ == 0) return;
-    if (settings_.retirement == Retirement::reference) {
-        rebuild_by_bucket();
-    } else {
-        rebuild_by_age();
-    }
+    if (widen(s) && size_ > 0) rebuild_by_bucket();
 }
 
 inline void SampleStore::append(std::uint32_t slot, std::uint32_t bucket) {
@@ -111,39 +82,6 @@ bool SampleStore::widen(const Sample& s) {
     return moved;
 }
 
-bool SampleStore::fit_bounds_to_samples() {
-    until_bounds_ =
-        std::max(robust_samples_min,
-                 size_ < settings_.window ? settings_.window / 2 : windows_between_looks * settings_.window);
-    bool moved = false;
-    for (std::size_t axis = 0; axis < static_cast<std::size_t>(settings_.features); ++axis) {
-        std::size_t n = 0;
-        each([&](const Slot& s) { scratch_[n++] = static_cast<double>(s.sample.x[axis]); });
-        const auto first = scratch_.begin();
-        const auto end = first + static_cast<std::ptrdiff_t>(n);
-        // Rounded inwards: from eight samples on, one outlier at either end stays out.
-        const auto last = static_cast<std::ptrdiff_t>(n) - 1;
-        const auto inner = static_cast<std::ptrdiff_t>(high_quantile * static_cast<double>(last));
-        const auto low = first + (last - inner);
-        const auto high = first + inner;
-        std::nth_element(first, low, end);
-        double new_low = *low;
-        std::nth_element(first, high, end);
-        double new_high = *high;
-        if (!(new_high > new_low)) {  // nearly all are alike: the few that are not are what buckets are for
-            const auto [least, most] = std::minmax_element(first, end);
-            new_low = *least;
-            new_high = *most;
-        }
-        const double least = move_least * (high_[axis] - low_[axis]) / static_cast<double>(per_axis_);
-        if (std::abs(new_low - low_[axis]) <= least && std::abs(new_high - high_[axis]) <= least) continue;
-        moved = true;
-        low_[axis] = new_low;
-        high_[axis] = new_high;
-    }
-    return moved;
-}
-
 std::vector<std::uint32_t> SampleStore::buckets_by_age() const {
     std::vector<std::uint32_t> order;
     for (std::uint32_t b = 0; b < buckets_.size(); ++b) {
@@ -176,18 +114,6 @@ void SampleStore::rebuild_by_bucket() {
         }
         ranks_[next] = 0;
     }
-    for (std::size_t i = 0; i < n; ++i) append_again(order_[i]);
-}
-
-void SampleStore::rebuild_by_age() {
-    std::size_t n = 0;
-    for (std::uint32_t i = 0; i <= size_; ++i) {
-        if (i != free_) order_[n++] = i;
-    }
-    const auto end = order_.begin() + static_cast<std::ptrdiff_t>(n);
-    std::sort(order_.begin(), end,
-              [this](std::uint32_t a, std::uint32_t b) { return slots_[a].arrival < slots_[b].arrival; });
-    std::fill(ranks_.begin(), ranks_.end(), 0);
     for (std::size_t i = 0; i < n; ++i) append_again(order_[i]);
 }
 
@@ -230,7 +156,6 @@ inline void SampleStore::retire() {
     free_ = slot;
     --size_;
     if (sums_follow_) sums_.remove(gone.sample.x[0], gone.sample.x[1], gone.sample.wall);
-    if (gone.sample.wall <= wall_min_) wall_min_follows_ = false;
 }
 
 // What a checkpoint holds must fit the settings that it is read under.
@@ -257,15 +182,6 @@ bool SampleStore::consistent() const {
         if (last == none || last != buckets_[b].tail) return false;
     }
     return linked == size_;
-}
-
-double SampleStore::wall_min() const {
-    if (!wall_min_follows_) {
-        wall_min_ = std::numeric_limits<double>::infinity();
-        each([this](const Slot& s) { wall_min_ = std::min(wall_min_, s.sample.wall); });
-        wall_min_follows_ = true;
-    }
-    return wall_min_;
 }
 
 void SampleStore::sum_afresh() const {

@@ -7,9 +7,6 @@
 // The sums behind a regression follow every sample while somebody asks for them. When a whole window has come
 // and gone unasked they are left behind, and the next question sums the window afresh: the sums are exact, so
 // both ways give the same bits.
-//
-// `retirement` and `axis_bounds` are policies: what "oldest" means after a change of bounds, and whether one
-// outlier may stretch the axes for good.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +15,7 @@
 #include <limits>
 #include <vector>
 
-#include "core/policy.hpp"
+#include "core/archive.hpp"
 #include "model/moments.hpp"
 
 namespace dynaplan::model {
@@ -27,8 +24,6 @@ struct StoreSettings {
     int features = 1;           // 1 or 2
     std::int64_t window = 64;   // samples
     std::int64_t buckets = 16;  // in all: per axis it is the number itself (1 feature) or its root (2)
-    Retirement retirement = Retirement::oldest;
-    AxisBounds axis_bounds = AxisBounds::robust;
 };
 
 class SampleStore {
@@ -44,8 +39,6 @@ public:
 
     [[nodiscard]] std::int64_t size() const { return size_; }
     [[nodiscard]] Moments moments() const;
-    // Smallest wall time among the samples; +infinity without one.
-    [[nodiscard]] double wall_min() const;
 
     // For tests and explanations: bounds per axis, and f(bucket key per axis, sample) over the buckets in the
     // order in which they came into being, inside a bucket from its head.
@@ -60,28 +53,26 @@ public:
         }
     }
 
-    // Sums and the smallest wall time follow from the samples.
+    // The sums follow from the samples.
     template <class Archive>
     void archive(Archive& a) {
-        a(size_, births_, arrivals_, until_bounds_, low_, high_, slots_, buckets_, ranks_, free_);
+        a(size_, births_, Dropped<std::uint64_t>{}, Dropped<std::int64_t>{}, low_, high_, slots_, buckets_,
+          ranks_, free_);
         if constexpr (Archive::reading) {
             if (!a.ok() || !consistent()) return a.fail();
             sums_follow_ = false;
-            wall_min_follows_ = false;
         }
     }
 
 private:
-    static constexpr std::int64_t robust_samples_min = 8;  // before that the bounds are those of all samples
     static constexpr std::uint32_t none = std::numeric_limits<std::uint32_t>::max();
 
     struct Slot {
         Sample sample;
-        std::uint64_t arrival = 0;
         std::uint32_t next_in_bucket = none;
         template <class Archive>
         void archive(Archive& a) {
-            a(sample.x, sample.wall, arrival, next_in_bucket);
+            a(sample.x, sample.wall, Dropped<std::uint64_t>{}, next_in_bucket);
         }
     };
     struct Chain {  // the samples of a bucket, by slot
@@ -121,14 +112,11 @@ private:
         if (settings_.features == 2) key = key * per_axis_ + index_on(1, x1);
         return static_cast<std::uint32_t>(key);
     }
-    [[nodiscard]] bool bounds_due(std::int64_t x0, std::int64_t x1);
     void append(std::uint32_t slot, std::uint32_t bucket);
     void append_again(std::uint32_t slot);
     void revise_bounds(const Sample&);
     bool widen(const Sample&);
-    bool fit_bounds_to_samples();
     void rebuild_by_bucket();
-    void rebuild_by_age();
     void retire();
     [[nodiscard]] std::size_t fullest() const;
     [[nodiscard]] bool consistent() const;
@@ -138,22 +126,17 @@ private:
     std::int64_t per_axis_ = 1;
     std::int64_t size_ = 0;
     std::uint64_t births_ = 0;
-    std::uint64_t arrivals_ = 0;
-    std::int64_t until_bounds_ = 1;  // samples, until robust bounds are looked at again
     std::array<double, 2> low_{};
     std::array<double, 2> high_{};
     std::vector<Slot> slots_;  // window + 1: the new sample comes in before one retires
     std::vector<Chain> buckets_;
     // Of the buckets, apart from them, since all are compared for every sample; padded to whole strides.
     std::vector<std::uint64_t> ranks_;
-    std::vector<double> scratch_;       // of the robust bounds
     std::vector<std::uint32_t> order_;  // of a rebuild
     std::uint32_t free_ = 0;
     mutable RunningSums sums_;
     mutable bool sums_follow_ = true;
     mutable std::int64_t unasked_ = 0;  // samples since the sums were last asked for
-    mutable double wall_min_ = std::numeric_limits<double>::infinity();
-    mutable bool wall_min_follows_ = true;
 };
 
 }  // namespace dynaplan::model

@@ -3,11 +3,11 @@ plan_sources = files('agenda.cpp', 'measure_only.cpp', 'planner.cpp', 'planner_c
 plan_sources += files('fleet/dialect.cpp', 'fleet/gaps.cpp', 'fleet/guard.cpp', 'fleet/guard_decisions.cpp', 'fleet/guard_version_1.cpp', 'fleet/role_fleet.cpp',
     'planner_limits.cpp', 'sizing/fleet_limits.cpp', 'fleet/pool_fleets.cpp', 'fleet/roster.cpp', 'fleet/tracker.cpp')
 
-plan_sources += files('demand/arrival_meter.cpp', 'demand/demand_forecast.cpp', 'demand/forecast_span.cpp')
+plan_sources += files('demand/demand_forecast.cpp', 'demand/forecast_span.cpp')
 
 plan_sources += files('sizing/allocator.cpp', 'sizing/queueing.cpp')
 
-plan_sources += files('classic/final_clamp.cpp', 'classic/live_need.cpp', 'classic/load_pass.cpp', 'classic/patience.cpp',
+plan_sources += files('classic/final_clamp.cpp', 'classic/load_pass.cpp', 'classic/patience.cpp',
   'classic/reference_clamp.cpp', 'classic/rules.cpp', 'classic/rules_models.cpp',
   'classic/budget.cpp', 'classic/replica_need.cpp', 'classic/signal.cpp', 'classic/throughput_pass.cpp', 'classic/vote.cpp')
 

@@ -12,7 +12,9 @@
 
 namespace dynaplan::plan {
 
-Planner::Planner(const PlannerConfig& c) : guard_{c}, agenda_{c}, pipeline_{uses_pipeline(c)} {
+Planner::Planner(const PlannerConfig& c) : Planner{c, uses_pipeline(c)} {}
+
+Planner::Planner(const PlannerConfig& c, bool pipeline) : guard_{c}, agenda_{c}, pipeline_{pipeline} {
     if (pipeline_) {
         policy_ = std::make_unique<pipeline::Pipeline>(c);
     } else {
@@ -74,7 +76,7 @@ void Planner::take(const EngineJoined& e) {
     if (!has_role(config().mode, e.role)) return;
     // One that registers while it still loads is no replica yet; the reference counts it at once.
     constexpr Seconds patience{600.0};
-    const bool may_load = guard_.listed() && config().policy.reconcile == Reconcile::tolerant;
+    const bool may_load = guard_.listed() && !config().follows_dynamo();
     tracker_.join(e.role, e.engine, e.capabilities, may_load ? now_ + patience : now_);
     guard_.pools().join(e);
     pools_changed_ = true;

@@ -146,6 +146,8 @@ public:
 private:
     friend class StoredState;  // reads and writes checkpoints
 
+    Planner(const PlannerConfig&, bool pipeline);
+
     void start(TimePoint at);
     void run_due(TimePoint limit, bool inclusive);
     void run(const Agenda::Due&, TimePoint now, const Reading<Traffic>&);

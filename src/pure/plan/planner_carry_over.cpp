@@ -36,16 +36,15 @@ Compatible compare(const Planner& old, const Planner& next) {
         return true;
     };
     Compatible same;
-    same.predictors = unchanged({"throughput_adjustment_interval", "load_predictor", "kalman_", "prophet_",
-                                 "policy.forecast_bound", "policy.forecast_study", "policy.kalman_warmup",
-                                 "policy.arima_search"});
+    same.predictors =
+        unchanged({"throughput_adjustment_interval", "load_predictor", "kalman_", "prophet_", "preset",
+                   "policy.forecast_study", "policy.kalman_warmup", "policy.arima_search"});
     const std::string policy = StoredState::policy_name(old);
     if (policy != StoredState::policy_name(next) || old.config().mode != next.config().mode) return same;
     if (policy == "pipeline") return {same.predictors, true, same.predictors, true};
-    same.models = unchanged({"max_num_fpm_samples", "fpm_sample_bucket_size", "load_min_observations",
-                             "policy.retirement", "policy.axis_bounds", "policy.regression_",
-                             "policy.estimate_floor", "policy.averages", "policy.model_error_max"});
-    same.policy = unchanged({"enable_", "optimization_target", "policy."});
+    same.models =
+        unchanged({"max_num_fpm_samples", "fpm_sample_bucket_size", "load_min_observations", "preset"});
+    same.policy = unchanged({"enable_", "optimization_target", "preset", "policy."});
     same.forecasts = same.policy && same.predictors;
     return same;
 }

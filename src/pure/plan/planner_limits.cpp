@@ -111,8 +111,7 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
         const bool stays = plan.target == plan.current;
         const bool refused = stays && plan.wish > plan.current;
         std::optional<Reason> hold = stays ? plan.limited_by : std::nullopt;
-        if (refused && !hold && config().policy.scaling_guard == ScalingGuard::always)
-            hold = Reason::budget_capped;
+        if (refused && !hold && !config().follows_dynamo()) hold = Reason::budget_capped;
         if (pipeline_ && !hold && awaits_last_step(role, plan, result)) hold = Reason::step_capped;
         guard_.limited(role, hold, now_);
         if (hold == Reason::maximum_applied && plan.counted) guard_.fleet(role).write_off_unavailable(now_);

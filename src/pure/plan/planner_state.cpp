@@ -7,8 +7,11 @@
 #include <optional>
 #include <utility>
 
+#include "core/algorithm_choice.hpp"
 #include "core/fields/pool_fields.hpp"
+#include "core/fields/removed_settings.hpp"
 #include "core/printable.hpp"
+#include "plan/classic/rules.hpp"
 
 namespace dynaplan::plan {
 
@@ -27,6 +30,7 @@ constexpr SectionId configuration_section{"configuration", 1, 1};  // its fields
 constexpr SectionId fleet_section{"fleet", 3, 2};
 constexpr SectionId fleet_section_1{"fleet", 1, 1};
 constexpr SectionId models_section{"models", 2, 1};
+constexpr SectionId classic_models_section{"models", 3, 0};  // without models of single engines
 constexpr SectionId forecasts_section{"forecasts", 2, 1};
 constexpr SectionId policy_section{"policy", 2, 1};
 constexpr SectionId schedule_section{"schedule", 2, 0};    // only while it is not empty
@@ -115,22 +119,34 @@ Result<Container> split(std::string_view rest) {
     return container;
 }
 
-Result<PlannerConfig> read_config(StateReader& in, std::vector<std::string>& differences) {
+struct StoredConfig {
+    PlannerConfig config;
+    bool timed_averages = false;  // in the classic policy's models, before version 3 of their section
+    std::vector<std::string> differences;
+};
+
+Result<StoredConfig> read_config(StateReader& in) {
     std::vector<NamedValue> fields;
     in(fields);
     if (!in.ok()) return failure("checkpoint: the configuration is truncated");
+    StoredConfig stored;
+    stored.timed_averages =
+        std::ranges::count(fields, NamedValue{"policy.averages", std::string{"timed"}}) > 0;
+    // A checkpoint without this setting predates the pipeline.
+    if (std::ranges::count(fields, "policy.algorithm", &NamedValue::first) == 0)
+        fields.emplace_back("policy.algorithm", std::string{"classic"});
+    stored.differences = drop_removed_settings(fields);
     std::erase_if(fields, [&](const NamedValue& field) {
         if (find_field(field.first) != nullptr ||
             pool_setting(field.first).value_or(PoolSetting{}).field != nullptr)
             return false;
-        differences.push_back("unknown setting " + printable(field.first, stored_text_shown) + " is ignored");
+        stored.differences.push_back("unknown setting " + printable(field.first, stored_text_shown) +
+                                     " is ignored");
         return true;
     });
-    PlannerConfig config;
-    config.policy.algorithm = Algorithm::classic;  // a checkpoint without this setting predates the pipeline
-    const std::vector<std::string> problems = set_fields(config, fields, false);
+    const std::vector<std::string> problems = set_fields(stored.config, fields, false);
     if (!problems.empty()) return failure("checkpoint: " + printable(problems.front(), stored_text_shown));
-    return config;
+    return stored;
 }
 
 void compare_revision(LoadedState& loaded, std::string_view policy, std::uint32_t revision) {
@@ -163,8 +179,9 @@ std::string StoredState::write(Planner& planner) {
     state += section(configuration_section, [&](StateWriter& out) { out(fields); });
     state += section(fleet_section, [&](StateWriter& out) { planner.archive(out); });
     // The models are most of the state, so they are written straight into the final buffer.
-    state = section(models_section, from_policy(PolicySection::models), state,
-                    planner.saved_bytes_ + planner.saved_bytes_ / 8);
+    state =
+        section(planner.pipeline_ ? models_section : classic_models_section,
+                from_policy(PolicySection::models), state, planner.saved_bytes_ + planner.saved_bytes_ / 8);
     state += section(forecasts_section, from_policy(PolicySection::forecasts));
     state += section(policy_section, from_policy(PolicySection::policy));
     if (!planner.schedule_.empty())
@@ -195,15 +212,29 @@ void StoredState::read_fleet_version_1(Planner& planner, StateReader& in) {
     planner.archive_progress(in);
 }
 
+// The rules of release 0.1.0 were the classic policy with latency targets under the default preset. The
+// classic policy reads their state, and hands what they learned to the default policy.
+void StoredState::leave_removed_rules(LoadedState& loaded) {
+    Planner& old = loaded.planner;
+    if (old.pipeline_ || !uses_pipeline(old.config())) return;
+    Planner next = carry_over(old, old.config()).planner;
+    next.agenda_ = old.agenda_;  // the events that follow belong to these ticks
+    next.limits_ = old.limits_;
+    old = std::move(next);
+}
+
 Result<LoadedState> StoredState::read_version_9(std::string_view body) {
     StateReader in{body};
-    std::vector<std::string> differences;
-    const Result<PlannerConfig> config = read_config(in, differences);
-    if (!config) return tl::unexpected{config.error()};
-    LoadedState loaded{Planner{*config}, std::move(differences)};
-    for (const auto& part : policy_sections) loaded.planner.policy_->load(part.first, in);
+    const Result<StoredConfig> own = read_config(in);
+    if (!own) return tl::unexpected{own.error()};
+    LoadedState loaded{Planner{own->config, false}, own->differences};
+    auto& rules = static_cast<Rules&>(*loaded.planner.policy_);
+    rules.read_models_version_2(in, own->timed_averages);
+    rules.load(PolicySection::forecasts, in);
+    rules.load(PolicySection::policy, in);
     read_fleet_version_1(loaded.planner, in);
     if (!in.at_end()) return failure("checkpoint: the state is corrupt or does not match the configuration");
+    leave_removed_rules(loaded);
     compare_revision(loaded, "classic", 1);
     return loaded;
 }
@@ -218,13 +249,13 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     if (!fleet) return bad_section(fleet_section, "has an unsupported version");
 
     StateReader in = *settings;
-    std::vector<std::string> differences;
-    const Result<PlannerConfig> config = read_config(in, differences);
-    if (!config) return tl::unexpected{config.error()};
+    const Result<StoredConfig> own = read_config(in);
+    if (!own) return tl::unexpected{own.error()};
     if (!in.at_end()) return bad_section(configuration_section, "is corrupt");
-    LoadedState loaded{Planner{*config}, std::move(differences)};
+    const bool pipeline = uses_pipeline(own->config) && stored->policy != "classic";
+    LoadedState loaded{Planner{own->config, pipeline}, {}};
     Planner& planner = loaded.planner;
-    compare_revision(loaded, stored->policy, stored->revision);
+    std::vector<std::string> of_sections;
 
     in = *fleet;
     if (old_fleet) {
@@ -248,22 +279,31 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
     }
     planner.refresh_capabilities();
     for (const auto& [part, id] : policy_sections) {
-        const auto content = stored->find(id);
+        const bool classic_models = !pipeline && part == PolicySection::models;
+        const auto newer = classic_models ? stored->find(classic_models_section) : std::nullopt;
+        const auto content = newer ? newer : stored->find(id);
         if (!content || stored->policy != policy_name(planner)) {
-            loaded.differences.push_back("section " + std::string{id.name} +
-                                         " has an unsupported layout and starts empty");
+            of_sections.push_back("section " + std::string{id.name} +
+                                  " has an unsupported layout and starts empty");
             continue;
         }
         in = *content;
         if (planner.pipeline_ && part == PolicySection::policy) in.repair_numbers();
-        in.record([&, part = part] { planner.policy_->load(part, in); });
+        in.record([&, part = part] {
+            if (!classic_models || newer) return planner.policy_->load(part, in);
+            static_cast<Rules&>(*planner.policy_).read_models_version_2(in, own->timed_averages);
+        });
         if (in.repaired() > 0)
-            loaded.differences.push_back("section " + std::string{id.name} +
-                                         ": numbers that were not finite start at 0 (" +
-                                         std::to_string(in.repaired()) + ")");
+            of_sections.push_back("section " + std::string{id.name} +
+                                  ": numbers that were not finite start at 0 (" +
+                                  std::to_string(in.repaired()) + ")");
         if (!in.at_end()) return bad_section(id, "is corrupt");
     }
     planner.assign_pools();
+    leave_removed_rules(loaded);
+    loaded.differences = own->differences;
+    compare_revision(loaded, stored->policy, stored->revision);
+    loaded.differences.insert(loaded.differences.end(), of_sections.begin(), of_sections.end());
     return loaded;
 }
 

@@ -43,6 +43,7 @@ public:
 private:
     static Result<LoadedState> read_version_9(std::string_view body);
     static Result<LoadedState> read_version_10(std::string_view body);
+    static void leave_removed_rules(LoadedState&);
     static void read_fleet_version_1(Planner&, StateReader&);
     static void copy_fleet(Planner& from, Planner& to);
 };

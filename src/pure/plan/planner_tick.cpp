@@ -21,7 +21,7 @@ Replicas Planner::ready_at(Role role, TimePoint now) const {
 // Growth after an outage starts from the workers that ran when it began.
 void Planner::count_before_outage() {
     const bool heard = tracker_.workers(Role::prefill) + tracker_.workers(Role::decode) > 0;
-    if (heard && config().policy.reconcile == Reconcile::tolerant) counts();
+    if (heard && !config().follows_dynamo()) counts();
 }
 
 WorkerCounts Planner::counts() {
@@ -141,7 +141,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
     DiagnosticsReport diagnostics;
     static_cast<TickFindings&>(diagnostics) = static_cast<const TickFindings&>(result);
     for (const Role role : roles_in(config().mode)) {
-        if (!pipeline_) remember_tick(role, guard_, config(), tick, result);
+        if (!pipeline_) remember_tick(role, guard_, tick, result);
         diagnostics.ready[role] = input.worker_counts->ready[role];
         diagnostics.expected[role] = input.worker_counts->expected[role];
         diagnostics.startup = std::max(diagnostics.startup, guard_.startup(role));
@@ -169,8 +169,7 @@ void Planner::want_last_traffic(TimePoint now) {
     const PlannerConfig& c = config();
     if (at_zero()) return emit(now, TrafficWanted{c.load_adjustment_interval});
     if (c.enable_throughput_scaling || c.easy()) return;
-    const Seconds window = c.policy.hit_rate == HitRate::forecast ? c.load_adjustment_interval
-                                                                  : c.throughput_adjustment_interval;
+    const Seconds window = c.follows_dynamo() ? c.load_adjustment_interval : c.throughput_adjustment_interval;
     if (traffic_wanted_ && now - *traffic_wanted_ < window - Agenda::merge_tolerance) return;
     traffic_wanted_ = now;
     emit(now, TrafficWanted{window});

@@ -52,9 +52,7 @@ Verdict lack_of(Lack lack) {
         case Lack::latency_targets:
             return unknown("this optimization_target has no latency targets; set optimization_target=sla");
         case Lack::default_policy:
-            return unknown(
-                "only the default policy sizes a fleet; set preset=dynaplan and policy.algorithm=auto, "
-                "without rule switches");
+            return unknown("only the default policy sizes a fleet; set preset=dynaplan");
         case Lack::time:
             return unknown("requests arrive for less than " + wire::rounded_time(min_sized_span) +
                            " after the warm-up; record for longer");

@@ -10,9 +10,7 @@ namespace {
 
 std::string survey_note(const RoleSurvey& survey, const PlannerConfig& config) {
     if (survey.engines.empty()) return "No engine has reported yet.";
-    if (!uses_pipeline(config) && config.policy.regression_scope != RegressionScope::engine)
-        return "With policy.regression_scope: fleet, the classic policy has no models of single engines.";
-    if (!uses_pipeline(config)) return "The classic policy has no capacities of single engines.";
+    if (!uses_pipeline(config)) return "The classic policy has no models of single engines.";
     if (config.measure_only) return "A capacity needs latency targets, and this model is only measured.";
     const auto serves_none = [](const SurveyedEngine& engine) {
         return engine.capacity && engine.capacity->rps <= 0.0;

@@ -77,7 +77,7 @@ class Namespaces(ReleaseCase):
             (listing("a") | {"kubernetes.namespace": "llm"}, {}, ["llm"]), (single, {}, []), ({}, {"graph": "g"}, []),
             (listing("a"), {"discoverOwnNamespace": False}, []), (watching("a"), {"discoverOwnNamespace": False}, ["a"]),
             (listing("a") | watching(), {}, []), (listing("a") | {"preset": "dynamo"}, {}, []),
-            (listing("a"), {"extraArgs": ["--set", "policy.algorithm=classic"]}, []),
+            (listing("a"), {"extraArgs": ["--set", "optimization_target=latency"]}, []),
             (listing("a"), {"extraArgs": ["--optimization-target", "load"]}, []), (listing("a"), {"rbac": {"create": False}}, []),
             (listing("a"), {"rbac": {"create": False}, "discoverOwnNamespace": True}, [own])]
         for config, values, expected in cases:

@@ -153,7 +153,7 @@ class Chart(PodCase):
 
     def test_only_a_planner_that_sets_deletion_costs_may_patch_pods(self):
         for config, patches in (({}, True), ({"advisory": True}, False), ({"kubernetes": {"pod_deletion_cost": False}}, False),
-                                ({"preset": "dynamo"}, False), ({"policy": {"algorithm": "classic"}}, False)):
+                                ({"preset": "dynamo"}, False), ({"optimization_target": "latency"}, False)):
             with self.subTest(config):
                 role = yaml.safe_load(self.helm("template", CHART, "--show-only=templates/rbac.yaml", config=config).stdout.split("---")[1])
                 self.assertEqual(["patch" in rule["verbs"] for rule in role["rules"] if rule["resources"] == ["pods"]], [patches])

@@ -135,7 +135,7 @@ class Workloads(WorkloadCase):
                 ({"mode": "disagg", "kubernetes.prefill_workload": "deploy/vllm"}, "cannot serve both roles"),
                 ({"environment": "virtual"}, "requires environment: kubernetes"),
                 ({"kubernetes.graph": "g"}, "only to a DynamoGraph"), ({"kubernetes.api_version": "v1beta1"}, "only to a DynamoGraph"),
-                *(({"policy.algorithm": "classic", f"kubernetes.{name}": True}, f"{name}: needs the default policy")
+                *(({"optimization_target": "latency", f"kubernetes.{name}": True}, f"{name}: needs the default policy")
                   for name in ("pod_deletion_cost", "whole_nodes"))):
             with self.subTest(settings):
                 planner = self.serve(settings, rules_for("apps", "statefulsets"), wait=False)

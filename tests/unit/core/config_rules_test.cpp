@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "core/fields/config_field.hpp"
+#include "core/fields/removed_settings.hpp"
 
 namespace config_rules_test {
 
@@ -106,11 +107,35 @@ TEST_CASE("rules: a minimum above the budget is refused with the arithmetic") {
     CHECK(problems_of(c) ==
           Names{"max_gpu_budget: the minimum does not fit: 3 prefill replicas x 2 GPUs + 1 decode "
                 "replica x 4 GPUs = 10 GPUs, budget 9"});
-    c.policy.infeasible_budget = InfeasibleBudget::zero;
+    const Names refused = problems_of(c);
+    CHECK(problems_of_change(c) == refused);
+    c.preset = Preset::dynamo;
     CHECK(problems_of(c).empty());
-    c.policy.infeasible_budget = InfeasibleBudget::refuse;
+    CHECK(problems_of_change(c) == refused);
+    c.preset = Preset::dynaplan;
     c.max_gpu_budget = -1;
     CHECK(problems_of(c).empty());
+}
+
+TEST_CASE("rules: a stored configuration loses its removed settings, and names those that mattered") {
+    const auto drop = [](std::vector<NamedValue> stored, std::size_t left) {
+        const Names changes = drop_removed_settings(stored);
+        CHECK(stored.size() == left);
+        PlannerConfig config;
+        CHECK(set_fields(config, stored, false).empty());
+        return changes;
+    };
+    const NamedValue dynamo{"preset", std::string{"dynamo"}};
+    const NamedValue sla{"optimization_target", std::string{"sla"}};
+    const NamedValue latency{"optimization_target", std::string{"latency"}};
+    const NamedValue classic{"policy.algorithm", std::string{"classic"}};
+    const NamedValue one{"policy.load_step", std::string{"one"}};
+    const NamedValue percentile{"ttft_percentile", 95.0};
+    CHECK(drop({dynamo, sla, classic, one}, 3).empty());
+    CHECK(drop({latency, classic}, 2).empty());
+    CHECK(drop({sla, one, percentile}, 2) == Names{"the setting policy.load_step: one no longer applies"});
+    CHECK(drop({sla, classic}, 1) == Names{"the setting policy.algorithm: classic no longer applies"});
+    CHECK(drop({dynamo, sla, percentile}, 2) == Names{"the setting ttft_percentile: 95 no longer applies"});
 }
 
 TEST_CASE("rules: an unknown GPU count is at least one") {

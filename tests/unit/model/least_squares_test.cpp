@@ -104,54 +104,18 @@ TEST_SUITE("unit") {
         CHECK(after.intercept == before.intercept);
     }
 
-    TEST_CASE(
-        "nonnegative fit: no coefficient is below 0, and no point on a grid of allowed ones is better") {
-        Toss toss{3};
-        for (int round = 0; round < 200; ++round) {
-            std::vector<Row> rows;
-            const double b0 = (toss.unit() - 0.5) * 1e-3;
-            const double b1 = (toss.unit() - 0.5) * 1e-6;
-            for (int i = 0; i < 12; ++i) {
-                const std::int64_t x0 = toss.below(100);
-                const std::int64_t x1 = toss.below(100'000);
-                const double wall =
-                    1.0 + b0 * static_cast<double>(x0) + b1 * static_cast<double>(x1) + 0.01 * toss.unit();
-                rows.push_back({x0, x1, wall});
-            }
-            const Solution s = nonnegative_least_squares(moments_of(rows), 2);
-            REQUIRE(s.coefficient_0 >= 0.0);
-            REQUIRE(s.coefficient_1 >= 0.0);
-            const double found = residual(rows, s.coefficient_0, s.coefficient_1);
-            for (int i = 0; i <= 20; ++i) {
-                for (int k = 0; k <= 20; ++k) {
-                    const double other = residual(rows, 5e-5 * i, 5e-8 * k);
-                    REQUIRE(found <= other * (1.0 + 1e-9));
-                }
-            }
-        }
-    }
-
-    TEST_CASE("regression: a negative slope is rejected by ols, explained by nonnegative") {
-        ModelSettings ols;
-        ols.regression_fit = RegressionFit::ols;
-        ModelSettings nonnegative;
-        Regression rejecting{ols};
-        Regression explaining{nonnegative};
+    TEST_CASE("regression: a negative slope is rejected") {
+        Regression rejecting{ModelSettings{}};
         for (const std::int64_t x : {1000, 2000, 3000, 4000, 5000}) {
             const double wall = 0.2 - 1e-5 * static_cast<double>(x);
             rejecting.add(x, 0, wall);
-            explaining.add(x, 0, wall);
         }
         CHECK(rejecting.fit().state == FitState::rejected);
-        CHECK(explaining.fit().accepted());
-        CHECK(explaining.fit().coefficient_0 == 0.0);
-        CHECK(explaining.fit()(9000.0) == doctest::Approx(0.17));
     }
 
     TEST_CASE("regression: the relaxed coefficient of the decode model is set to 0, others stay") {
         ModelSettings s;
         s.kind = ModelKind::decode;
-        s.regression_fit = RegressionFit::ols;
         Regression r{s};
         for (const std::int64_t n : {1, 2, 4}) {
             for (const std::int64_t kv : {1000, 9000})

@@ -1,5 +1,5 @@
 plan_test_units = custom_target(command: unify, output: units.format('plan_test').split(),
-  input: files('agenda_test.cpp', 'classic/final_clamp_test.cpp', 'classic/live_need_test.cpp', 'classic/patience_test.cpp',
+  input: files('agenda_test.cpp', 'classic/final_clamp_test.cpp', 'classic/patience_test.cpp',
     'classic/vote_test.cpp', 'demand/forecast_span_test.cpp', 'fleet/dialect_test.cpp', 'fleet/guard_test.cpp', 'fleet/roster_test.cpp',
     'fleet/startup_meter_test.cpp', 'fleet/tracker_test.cpp', 'pipeline/evidence_test.cpp',
     'pipeline/batch_doubt_test.cpp', 'pipeline/loss_reserve_test.cpp', 'pipeline/spare_test.cpp',

@@ -14,7 +14,7 @@ using namespace dynaplan::plan;
 
 namespace {
 
-constexpr std::array algorithms{Algorithm::classic, Algorithm::choose};
+constexpr std::array presets{Preset::dynamo, Preset::dynaplan};
 
 std::string stored_text(const std::string& text) {
     StateWriter out;
@@ -52,9 +52,9 @@ void check_continues(Planner& planner) {
 }  // namespace
 
 TEST_CASE("state: a checkpoint loads to the same bytes, and a truncated one is refused") {
-    for (const Algorithm algorithm : algorithms) {
+    for (const Preset preset : presets) {
         for (const Mode mode : {Mode::agg, Mode::disagg, Mode::prefill, Mode::decode}) {
-            const std::string state = trained::planner(algorithm, mode).save();
+            const std::string state = trained::planner(preset, mode).save();
             auto loaded = StoredState::read(state);
             REQUIRE(loaded);
             CHECK(loaded->differences.empty());
@@ -66,7 +66,7 @@ TEST_CASE("state: a checkpoint loads to the same bytes, and a truncated one is r
 }
 
 TEST_CASE("state: a checkpoint of another program version loads as far as it is understood") {
-    Planner planner = trained::planner(Algorithm::choose);
+    Planner planner = trained::planner(Preset::dynaplan);
     const std::string state = planner.save();
     CHECK(Planner::load(state + stored_text("extra") + "1234" + stored_text("content")));
     CHECK_FALSE(Planner::load(state + stored_text("models") + "1234" + stored_text("")));
@@ -84,8 +84,8 @@ TEST_CASE("state: a checkpoint of another program version loads as far as it is 
 }
 
 TEST_CASE("carry over: fleet, start-up time, models and forecasts survive a change of any one setting") {
-    for (const Algorithm algorithm : algorithms) {
-        Planner old = trained::planner(algorithm);
+    for (const Preset preset : presets) {
+        Planner old = trained::planner(preset);
         REQUIRE(old.startup(Role::decode));
         REQUIRE(prediction(old) > 0.0);
         REQUIRE_FALSE(history(old).empty());
@@ -118,7 +118,7 @@ TEST_CASE("carry over: fleet, start-up time, models and forecasts survive a chan
 }
 
 TEST_CASE("carry over: a stored step limit of 8 gives way to the default without a loss") {
-    PlannerConfig config = trained::config_for(Algorithm::classic);
+    PlannerConfig config = trained::config_for(Preset::dynamo);
     config.policy.decision_step_max = 8;
     Planner old{config};
     config.policy.decision_step_max.reset();
@@ -126,9 +126,9 @@ TEST_CASE("carry over: a stored step limit of 8 gives way to the default without
 }
 
 TEST_CASE("carry over: another interval keeps the request rate") {
-    Planner old = trained::planner(Algorithm::classic);
+    Planner old = trained::planner(Preset::dynamo);
     for (const double interval : {10.0, 30.0, 600.0}) {
-        PlannerConfig config = trained::config_for(Algorithm::choose);
+        PlannerConfig config = trained::config_for(Preset::dynaplan);
         config.throughput_adjustment_interval = Seconds{interval};
         Planner next = StoredState::carry_over(old, config).planner;
         CHECK(history(next).size() ==
@@ -140,9 +140,9 @@ TEST_CASE("carry over: another interval keeps the request rate") {
 }
 
 TEST_CASE("carry over: another mode keeps only the models of roles that do the same work") {
-    Planner old = trained::planner(Algorithm::choose, Mode::disagg);
+    Planner old = trained::planner(Preset::dynaplan, Mode::disagg);
     for (const Mode mode : {Mode::decode, Mode::agg}) {
-        CarriedState next = StoredState::carry_over(old, trained::config_for(Algorithm::choose, mode));
+        CarriedState next = StoredState::carry_over(old, trained::config_for(Preset::dynaplan, mode));
         CHECK((prediction(next.planner) > 0.0) == (mode == Mode::decode));
         CHECK(history(next.planner) == history(old));
         CHECK(std::ranges::count(next.lost, "fleet") == 1);

@@ -172,7 +172,8 @@ TEST_CASE("news: a bus that cannot be reached is told once, and that it is there
 
 TEST_CASE("news: a start-up time longer than a throughput window is worth one piece of advice") {
     PlannerConfig config = decode_config();
-    config.policy.algorithm = Algorithm::classic;
+    config.preset = Preset::dynamo;
+    config.policy = dynamo_policy();
     config.enable_throughput_scaling = true;
     config.throughput_adjustment_interval = Seconds{60.0};
     Rig rig{config};
@@ -182,7 +183,7 @@ TEST_CASE("news: a start-up time longer than a throughput window is worth one pi
     };
     rig.service.start(true);
     ready(Replicas{1});
-    rig.run(20.0, {"1"}, breach);
+    rig.run(40.0, {"1"}, breach);  // the model takes one sample at each tick
     REQUIRE(rig.service.coordinator().current() != nullptr);
     rig.service.complete(0, [](const decision::Settlement&) {});
     rig.run(400.0, {"1"}, calm);
@@ -191,7 +192,7 @@ TEST_CASE("news: a start-up time longer than a throughput window is worth one pi
     rig.run(500.0, {"1", "2"}, calm);
     const auto lines = news.look();
     CHECK(said(lines, "throughput_adjustment_interval is 60 s", true));
-    CHECK(said(lines, "the fleet is sized for the next 480 s", true));
+    CHECK(said(lines, "the fleet is sized for the next 60 s", true));
     CHECK(said(lines, "forecast_quantile: 0.9 to add headroom", true));
     rig.run(700.0, {"1", "2"}, calm);
     CHECK(news.look().empty());

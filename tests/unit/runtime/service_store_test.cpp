@@ -126,14 +126,16 @@ TEST_CASE("service: a proposal from before the first read of the store is not pu
 }
 
 TEST_CASE("service: after another planner's turn, the fleet is taken as it is") {
-    for (const Algorithm algorithm : {Algorithm::choose, Algorithm::classic}) {
+    for (const OptimizationTarget target : {OptimizationTarget::sla, OptimizationTarget::load}) {
         for (const bool keys_expired : {false, true}) {
             for (const std::vector<std::string>& workers :
                  {std::vector<std::string>{"1"}, {"1", "2", "3", "4", "5"}}) {
                 CAPTURE(keys_expired);
                 CAPTURE(workers.size());
                 PlannerConfig config = decode_config();
-                config.policy.algorithm = algorithm;
+                config.optimization_target = target;
+                config.decode_scale_up_kv_rate = 100.0;
+                config.decode_scale_down_kv_rate = 0.0;
                 config.load_scaling_down_sensitivity = 0;
                 Rig rig{config};
                 rig.service.start(true);

@@ -131,9 +131,6 @@ TEST_CASE("live Prometheus: known, idle, gone, away and back") {
     const port::TrafficAnswer busy = f.until_rate(started_rate);
     CHECK(busy.traffic.value().isl == doctest::Approx(3000.0));
     CHECK(busy.traffic.value().osl == doctest::Approx(300.0));
-    REQUIRE(busy.traffic.value().isl_buckets.up_to == std::vector{1500.0, 6000.0});
-    CHECK(busy.traffic.value().isl_buckets.requests[0] == 0.0);
-    CHECK(busy.traffic.value().isl_buckets.requests[1] > 0.0);
     CHECK(busy.traffic.value().ttft->count() == doctest::Approx(250.0));
     CHECK(busy.traffic.value().kv_hit_rate.value() == doctest::Approx(0.25));  // of the router beside it
     CHECK(busy.remarks.empty());

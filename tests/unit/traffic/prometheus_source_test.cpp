@@ -93,14 +93,14 @@ TEST_CASE("Prometheus: one question becomes several queries and one answer") {
     REQUIRE_MESSAGE(answer.traffic.is_known(), answer.reason);
     CHECK(answer.traffic.value().num_req == 5400.0);
     CHECK(answer.traffic.value().isl == 3000.0);
-    CHECK(f.requests_seen.size() == 10);
+    CHECK(f.requests_seen.size() == 8);
     for (const net::HttpRequest& request : f.requests_seen) {
         CHECK(request.path == "/api/v1/query");
         CHECK(*request.query_value("dedup") == "true");
         CHECK(*request.query_value("tenant") == "a&b");
         CHECK(!request.bearer);
     }
-    CHECK(f.requests("answered") == 10);
+    CHECK(f.requests("answered") == 8);
     CHECK(f.source->counts().time_sum_s > 0.0);
     CHECK(f.source->description().find(f.server.address()) != std::string::npos);
 }
@@ -214,7 +214,7 @@ TEST_CASE("Prometheus: a refusal that passes is asked again within the time") {
     f.says(400, "text/plain", "no");
     f.requests_seen.clear();
     f.why_unknown();
-    CHECK(f.requests_seen.size() == 9);  // what will not pass is not asked again
+    CHECK(f.requests_seen.size() == 7);  // what will not pass is not asked again
 }
 
 TEST_CASE("Prometheus: one that hangs, one that answers too late, and one that has gone") {
@@ -224,7 +224,7 @@ TEST_CASE("Prometheus: one that hangs, one that answers too late, and one that h
     const std::string why = f.why_unknown(Seconds{0.15});  // on a busy machine the time is over earlier
     CHECK(why.starts_with("requests started: "));
     CHECK(why.ends_with(" timed out"));
-    CHECK(f.requests("late") == 10);
+    CHECK(f.requests("late") == 8);
     for (net::Reply& reply : f.waiting) reply.answer({200, "application/json", "{}"});
     f.hangs = false;
     CHECK(f.ask(window).traffic.is_known());  // nothing of the old answers is left

@@ -91,9 +91,6 @@ TEST_CASE("scrape: a window is what lies between the readings at its ends") {
     CHECK(traffic.ttft == Millis{250.0});
     CHECK(!traffic.itl);
     CHECK(answer.remarks.empty());
-    CHECK(traffic.isl_buckets == LengthBuckets{{2000.0, INFINITY}, {180.0, 0.0}});
-    REQUIRE(!traffic.osl_buckets.up_to.empty());
-    CHECK(traffic.osl_buckets.up_to.front() == 500.0);
 }
 
 TEST_CASE(
@@ -103,8 +100,7 @@ TEST_CASE(
     rig.reading(180, 0, counted(120, 90));  // finished: 90 since the start, not 40
     const Traffic traffic = rig.known(180);
     CHECK(traffic.num_req == 120.0);
-    REQUIRE(!traffic.isl_buckets.requests.empty());
-    CHECK(traffic.isl_buckets.requests.front() == 90.0);
+    CHECK(traffic.isl == 1000.0);
     rig.reading(360, 0, counted(300, 270));
     CHECK(rig.known(360).num_req == 180.0);
 }
@@ -144,7 +140,7 @@ TEST_CASE("scrape: frontends add up, their means weighted by what each has serve
     rig.reading(180, 0, counted(400, 400));
     rig.reading(180, 1, counted(200, 200));
     CHECK(rig.known(180).num_req == 400.0);
-    CHECK(rig.known(180).isl_buckets.requests.front() == 400.0);
+    CHECK(rig.known(180).isl == 1000.0);
 }
 
 TEST_CASE("scrape: a frontend that has had no request yet says nothing of how the others count") {
@@ -261,7 +257,6 @@ TEST_CASE("scrape history: the routers' metrics count a disaggregated request on
     CHECK(answer.traffic.value().num_req == 20);
     CHECK(answer.traffic.value().isl == 900);
     CHECK(answer.traffic.value().osl == 20);
-    CHECK(answer.traffic.value().osl_buckets.requests == std::vector<double>{20, 0});
     CHECK(answer.remarks.empty());
 }
 

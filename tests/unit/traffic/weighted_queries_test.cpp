@@ -63,7 +63,7 @@ struct Plan {
 TEST_CASE("weighted queries: the deployment's series are chosen in the query, sums are divided by sums") {
     const Plan p;
     const std::vector<Query> all = p.plan->queries(window);
-    REQUIRE(all.size() == 10);
+    REQUIRE(all.size() == 8);
     const std::string ours = R"x({dynamo_namespace=~"(?i:ns[-_]a([-_][0-9a-f]{8})?)",model=~"(?i:Qwen)"})x";
     const std::string started = "dynamo_frontend_requests_started_total" + ours;
     CHECK(all[0].promql ==
@@ -74,27 +74,8 @@ TEST_CASE("weighted queries: the deployment's series are chosen in the query, su
     CHECK(all[6].promql.find("dynamo_component_router_kv_hit_rate_sum{dynamo_namespace=~") !=
           std::string::npos);
     CHECK(all[6].promql.find("model") == std::string::npos);
-    CHECK(all[7].promql == "sum by (le) (increase(" + isl + "bucket" + ours + "[180s]))");
-    CHECK(all[9].what == Asked::labels);
+    CHECK(all[7].what == Asked::labels);
     CHECK(p.plan->probe()->promql == "absent(dynamo_frontend_requests_total" + ours + ")");
-}
-
-TEST_CASE("weighted queries: how lengths are spread comes with them, where there are buckets") {
-    const auto bucket = [](const char* le, double value) { return series({{"le", le}}, value); };
-    Plan p;
-    std::vector<Answered> answers = busy();
-    answers.push_back(read(Asked::isl_buckets, {bucket("4096", 90), bucket("+Inf", 100), bucket("512", 30)}));
-    // Extrapolation has made a longer bucket the smaller one.
-    answers.push_back(read(Asked::osl_buckets, {bucket("64", 40), bucket("256", 39.9), bucket("+Inf", 50)}));
-    const Traffic traffic = p.known(answers);
-    CHECK(traffic.isl_buckets == LengthBuckets{{512, 4096, INFINITY}, {30, 60, 10}});
-    CHECK(traffic.osl_buckets == LengthBuckets{{64, 256, INFINITY}, {40, 0, 10}});
-    for (const auto& useless : {std::vector{bucket("word", 5)}, {bucket("512", NAN)}, {bucket("512", 0)}}) {
-        answers = busy();
-        answers.push_back(read(Asked::isl_buckets, useless));
-        CHECK(p.known(answers).isl_buckets == LengthBuckets{});
-    }
-    CHECK(p.known(busy()).isl_buckets == LengthBuckets{});
 }
 
 TEST_CASE("weighted queries: demand is what arrives, not what is finished (A03)") {
@@ -108,7 +89,7 @@ TEST_CASE("weighted queries: demand is what arrives, not what is finished (A03)"
     CHECK(traffic.ttft == Millis{210.0});
     CHECK(traffic.itl == Millis{18.0});
     CHECK(p.read(busy()).remarks.empty());
-    CHECK(p.plan->queries(window).size() == 9);  // something is ours: no more look at all series
+    CHECK(p.plan->queries(window).size() == 7);  // something is ours: no more look at all series
 }
 
 TEST_CASE("weighted queries: without a counter of starts finished requests count, and it is said (A03)") {
@@ -243,7 +224,7 @@ TEST_CASE("weighted queries: the accept length of each engine, where it is wante
     const auto query = [](EngineMetrics::Engine engine) {
         WeightedSettings s = settings();
         s.engines = EngineMetrics{engine, {"backend", "tensorrt_llm"}};
-        return weighted_queries(s)->queries(window)[9].promql;
+        return weighted_queries(s)->queries(window)[7].promql;
     };
     const std::string workers =
         R"x({dynamo_namespace=~"(?i:ns[-_]a([-_][0-9a-f]{8})?)",model=~"(?i:Qwen)",dynamo_endpoint="generate",)x"

@@ -1,7 +1,6 @@
 // `dynaplan replay`: what the planner decides on a recording, or whether a journal still says the same.
 
 #include "app/cli/replay/command_replay.hpp"
-#include "core/algorithm_choice.hpp"
 
 #include <algorithm>
 #include <array>
@@ -301,10 +300,7 @@ Result<WarmUp> warm_up_for(ReplayJob& job, const LoadedConfig& loaded) {
     if (!warm_up) return tl::unexpected{warm_up.error()};
     job.notes.insert(job.notes.end(), warm_up->remarks.begin(), warm_up->remarks.end());
     job.warnings.insert(job.warnings.end(), warm_up->warnings.begin(), warm_up->warnings.end());
-    // Of the configuration's warnings, a replay shows only which policy runs, and why a trace changes
-    // nothing.
-    for (const Problem& p : switch_warnings(loaded.config.planner))
-        job.warnings.push_back(p.field + ": " + p.message);
+    // Of the configuration's warnings, a replay shows only why a trace changes nothing.
     for (const std::string& warning : loaded.warnings) {
         if (warning.find("load_predictor_warmup_trace") != std::string::npos) job.warnings.push_back(warning);
     }

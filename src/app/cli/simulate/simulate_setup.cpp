@@ -10,6 +10,8 @@
 #include "app/cli/simulate/simulated_pools.hpp"
 #include "app/input/warm_up.hpp"
 #include "core/algorithm_choice.hpp"
+#include "core/fields/removed_settings.hpp"
+#include "report/run_settings.hpp"
 #include "schedule/calendar.hpp"
 
 namespace dynaplan::app {
@@ -26,11 +28,17 @@ std::string recorded_config(const std::string& json, const std::vector<Override>
     // The default was the planner's assumption, not a statement about the fleet.
     if (fields.contains("startup_time_s") && fields["startup_time_s"] == PlannerConfig{}.startup_time.count())
         fields.erase("startup_time_s");
-    if (other_preset) {
-        fields.erase("policy");
-    } else if (fields.contains("policy") && fields["policy"].is_object()) {
-        // A journal without this setting predates the pipeline.
-        fields["policy"].emplace("algorithm", "classic");
+    if (other_preset) fields.erase("policy");
+    // Under the default preset, a journal that ran the rules of release 0.1.0 gets the default policy.
+    const std::vector<NamedValue> stored = report::values_in_json(json);
+    std::vector<NamedValue> kept = stored;
+    drop_removed_settings(kept);
+    constexpr std::string_view section = "policy.";
+    for (const auto& [name, value] : stored) {
+        if (std::ranges::count(kept, name, &NamedValue::first) > 0) continue;
+        fields.erase(name);
+        if (name.starts_with(section) && fields.contains("policy") && fields["policy"].is_object())
+            fields["policy"].erase(name.substr(section.size()));
     }
     return fields.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
@@ -91,10 +99,12 @@ public:
         for (const PolicyArgument& policy : request_.policies) {
             if (auto added = add(policy); !added) return tl::unexpected{added.error()};
         }
-        // The reference's planner with both of its ways to scale.
+        // The reference's planner with both of its ways to scale. It meets only means.
         static const PolicyArgument reference{"dynamo",
                                               {{"--preset", "preset", "dynamo"},
                                                {"--set", "optimization_target", "sla"},
+                                               {"--set", "ttft_percentile", "null"},
+                                               {"--set", "itl_percentile", "null"},
                                                {"--set", "enable_load_scaling", "true"},
                                                {"--set", "enable_throughput_scaling", "true"}}};
         if (request_.baselines == BaselineSet::pools && !pooled)
@@ -144,11 +154,6 @@ private:
                 remarks_.warnings.push_back(fmt::format(
                     "{}: {} does not change the simulated fleet, which all policies share; use --set",
                     origin.place, field));
-        }
-        for (const Problem& p : switch_warnings(loaded.config.planner)) {
-            const auto origin = loaded.origins.find(p.field);
-            if (origin != loaded.origins.end() && origin->second.place == "--policy " + policy.name)
-                remarks_.warnings.push_back(origin->second.place + ": " + p.field + ": " + p.message);
         }
         Contestant c{policy.name, {}};
         c.setup.planner = loaded.config.planner;

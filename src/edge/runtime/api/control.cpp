@@ -95,7 +95,6 @@ std::string shared_budget_problem(const std::string& name) {
 
 // Why the minimums do not fit the GPU and power budgets at the observed cost of a replica.
 std::vector<std::string> budget_problems(PlannerConfig config, const plan::Planner& planner) {
-    config.policy.infeasible_budget = InfeasibleBudget::refuse;
     double watts = 0.0;
     for (const Role role : all_roles) {
         if (!has_role(config.mode, role)) continue;
@@ -105,7 +104,7 @@ std::vector<std::string> budget_problems(PlannerConfig config, const plan::Plann
         watts += static_cast<double>(config.minimum(role).count()) *
                  static_cast<double>(planner.fleet(role).watts().value_or(0));
     }
-    std::vector<std::string> problems = problems_of(config);
+    std::vector<std::string> problems = problems_of_change(config);
     const auto limit = static_cast<double>(config.total_gpu_power_limit.value_or(0));
     if (config.enable_power_awareness && watts > limit)
         problems.push_back("total_gpu_power_limit: the minimum needs " + text_of(watts) + " W, limit " +

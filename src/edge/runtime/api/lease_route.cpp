@@ -35,7 +35,8 @@ std::string lease_json(std::int64_t limit, const std::string& name, const Servic
 }  // namespace
 
 std::optional<std::string> lease_obstacle(const PlannerConfig& config) {
-    if (!uses_pipeline(config)) return "the classic policy grants no leases; see policy.algorithm";
+    if (!uses_pipeline(config))
+        return "the classic policy grants no leases; see preset and optimization_target";
     if (config.measure_only) return "a lease needs latency targets, which measure_only leaves out";
     if (!config.enable_load_scaling) return "a lease needs enable_load_scaling";
     if (config.mode == Mode::prefill) return "a lease needs engines that decode, and the mode is prefill";

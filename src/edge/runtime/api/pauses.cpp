@@ -76,8 +76,8 @@ Result<PlannerConfig> Pauses::overridden(PlannerConfig config, const wire::Pause
     const auto set = fitted_changes(config);
     if (!set) return tl::unexpected{set.error()};
     PlannerConfig trial = service_.planner().config();
-    trial.policy.infeasible_budget = InfeasibleBudget::refuse;
     if (const auto problems = set_fields(trial, *set, true); !problems.empty()) return failure_of(problems);
+    if (const auto problems = problems_of_change(trial); !problems.empty()) return failure_of(problems);
     return config;
 }
 

@@ -268,7 +268,7 @@ net::HttpResponse Schedules::list() {
     if (!is_stored() && !leads() && one_offs)
         w.value("this planner is not the leader, whose one-off events replace these; change them there");
     if ((one_offs || !entries_.empty()) && !uses_pipeline(config))
-        w.value("schedules have no effect under the classic policy; see policy.algorithm");
+        w.value("schedules have no effect under the classic policy; see preset and optimization_target");
     w.end_array().end_object();
     return response;
 }
@@ -276,7 +276,8 @@ net::HttpResponse Schedules::list() {
 Result<ScheduleRange> Schedules::read_event(const std::string& name, const std::string& body) const {
     const plan::Planner& planner = service_.planner();
     PlannerConfig config = planner.config();
-    if (!uses_pipeline(config)) return failure("the classic policy has no schedules; see policy.algorithm");
+    if (!uses_pipeline(config))
+        return failure("the classic policy has no schedules; see preset and optimization_target");
     auto values = members_of(body);
     if (!values) return tl::unexpected{values.error()};
     const auto has = [&](const char* field) {

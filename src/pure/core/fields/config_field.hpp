@@ -89,6 +89,8 @@ std::vector<std::string> set_fields(PlannerConfig&, std::span<const NamedValue>,
 // wanted than samples kept).
 std::vector<Problem> find_problems(const PlannerConfig&);
 std::vector<std::string> problems_of(const PlannerConfig&);
+// The same for a change at run time, whose minimum has to fit the budget under either preset.
+std::vector<std::string> problems_of_change(const PlannerConfig&);
 
 // Dynamo's easy targets (throughput, latency, load) decide from queues alone: load scaling is forced on,
 // throughput scaling off. Does nothing for `sla`.

@@ -3,8 +3,8 @@
 #include <cmath>
 #include <string>
 
-#include "core/algorithm_choice.hpp"
 #include "core/fields/pool_fields.hpp"
+#include "core/fields/removed_settings.hpp"
 #include "core/plural.hpp"
 #include "core/role_name.hpp"
 
@@ -52,22 +52,6 @@ void check_schedule(const PlannerConfig& c, Problems& out) {
                                              text_of(c.throughput_adjustment_interval.count()) + " s), not " +
                                              text_of(c.traffic_wait.count()) + " s"});
     }
-}
-
-// Only the regressions know what a percentile needs, and only of engines with one kind of work (ADR 14).
-void check_percentiles(const PlannerConfig& c, Problems& out) {
-    const auto check = [&](const std::optional<double>& percentile, const char* name) {
-        if (!percentile || uses_pipeline(c)) return;
-        if (c.mode == Mode::agg) {
-            out.push_back({name,
-                           "is not allowed in mode agg under the classic policy; "
-                           "leave it out and set a lower target"});
-        } else if (c.throughput_method == ThroughputMethod::interpolation) {
-            out.push_back({name, "needs throughput_method regression: profiles contain only means"});
-        }
-    };
-    check(c.ttft_percentile, "ttft_percentile");
-    check(c.itl_percentile, "itl_percentile");
 }
 
 template <class T>
@@ -125,8 +109,7 @@ void check_maximum(const PlannerConfig& c, Problems& out) {
 // An unknown GPU count is at least 1: what does not fit even so is refused here, the rest when the count is
 // known.
 void check_budget(const PlannerConfig& c, Problems& out) {
-    if (c.policy.infeasible_budget != InfeasibleBudget::refuse || c.max_gpu_budget < 0 || !c.pools.empty())
-        return;
+    if (c.max_gpu_budget < 0 || !c.pools.empty()) return;
     std::string arithmetic;
     double total = 0.0;
     for (const Role role : roles_in(c.mode)) {
@@ -160,19 +143,27 @@ std::vector<Problem> find_problems(const PlannerConfig& c) {
     check_bounds(c, problems);
     check_model(c, problems);
     check_schedule(c, problems);
-    check_percentiles(c, problems);
+    for (Problem& problem : removed_rule_problems(c)) problems.push_back(std::move(problem));
     check_thresholds(c, problems);
     check_overrides(c.mode, "min_endpoint", c.prefill_min_endpoint.has_value(),
                     c.decode_min_endpoint.has_value(), problems);
     check_overrides(c.mode, "max_endpoint", c.prefill_max_endpoint.has_value(),
                     c.decode_max_endpoint.has_value(), problems);
     check_maximum(c, problems);
-    check_budget(c, problems);
+    if (!c.follows_dynamo()) check_budget(c, problems);
     check_other_budgets(c, problems);
     if (c.measure_only && !c.advisory)
         problems.push_back({"advisory", "cannot be false while measure_only is true; set both to false"});
     for (Problem& problem : find_pool_problems(c)) problems.push_back(std::move(problem));
     return problems;
+}
+
+std::vector<std::string> problems_of_change(const PlannerConfig& c) {
+    std::vector<std::string> lines = problems_of(c);
+    Problems budget;
+    if (c.follows_dynamo()) check_budget(c, budget);
+    for (const Problem& problem : budget) lines.push_back(problem.field + ": " + problem.message);
+    return lines;
 }
 
 }  // namespace dynaplan

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/fields/pool_fields.hpp"
+#include "core/fields/removed_settings.hpp"
 
 namespace dynaplan {
 namespace {
@@ -30,6 +31,10 @@ std::vector<Written> resolve(std::span<const NamedValue> given, std::vector<Prob
         if (name == "pools") {
             problems.push_back(
                 {name, "pools are added, removed and reordered only by a restart; set pools.NAME.FIELD"});
+            continue;
+        }
+        if (is_removed_switch(name)) {
+            problems.push_back({name, std::string{removed_switch_message}});
             continue;
         }
         if (field == nullptr) {

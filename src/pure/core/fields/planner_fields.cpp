@@ -74,12 +74,12 @@ std::vector<Field> scaling_rows() {
                      "Inter-token latency (ITL) target."),
         row<&C::ttft_percentile>("", "ttft_percentile",
                                  {.unit = "percent", .minimum = 1, .maximum = 99.9, .while_running = true},
-                                 "The percentile of TTFT that must meet ttft; null: slo_attainment, or the "
-                                 "mean under the classic policy."),
+                                 "The percentile of TTFT that must meet ttft; null: slo_attainment. Not "
+                                 "allowed under preset dynamo, which meets the mean."),
         row<&C::itl_percentile>("", "itl_percentile",
                                 {.unit = "percent", .minimum = 1, .maximum = 99.9, .while_running = true},
-                                "The percentile of ITL that must meet itl; null: slo_attainment, or the mean "
-                                "under the classic policy."),
+                                "The percentile of ITL that must meet itl; null: slo_attainment. Not allowed "
+                                "under preset dynamo, which meets the mean."),
         row<&C::load_scaling_down_sensitivity>(
             "", "load_scaling_down_sensitivity",
             {.unit = "percent", .minimum = 0, .maximum = 100, .while_running = true},
@@ -221,7 +221,7 @@ std::vector<Field> model_rows() {
             "accept length at this value plus 1. 0: no speculation. null: no cap."),
         row<&C::max_num_fpm_samples>(
             "", "max_num_fpm_samples", {.unit = "samples", .minimum = 1, .maximum = 1e6},
-            "Maximum samples per model. Also the window size for policy.averages: counted."),
+            "Maximum samples per model. Under preset dynamo, also the window size of the averages."),
         row<&C::fpm_sample_bucket_size>(
             "", "fpm_sample_bucket_size", {.unit = "buckets", .minimum = 1, .maximum = 1e6},
             "Number of buckets that spread samples across load levels. Must be a perfect square."),

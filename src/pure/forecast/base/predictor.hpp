@@ -2,7 +2,7 @@
 // ISL, OSL or KV hit rate); one value per throughput window.
 //
 // Common rules (specification, traffic and profiles 4.1): NaN counts as 0; zeros before the first non-zero
-// value are skipped, later ones are kept; nothing stored yet forecasts 0. Under `forecast_bound: zero`
+// value are skipped, later ones are kept; nothing stored yet forecasts 0. Under ForecastBound::zero
 // negative values count as 0, infinite ones are not taken, and a forecast is finite and >= 0. Under `none`
 // values pass as they are, infinite ones too, as the reference does it: the caller checks what it divides by.
 //

@@ -5,7 +5,7 @@
 //
 // Fewer than 5 values: the last one. All equal: that value. log1p: the model runs on log1p(max(0, value)) and
 // the forecast is expm1 of its own. A forecast is never below 0. An infinite value (taken only under
-// `forecast_bound: none`) makes every forecast fail until it has left the window.
+// ForecastBound::none) makes every forecast fail until it has left the window.
 //
 // The first forecast after a new value fits the model afresh: about 0.2 ms for 50 points, 1.5 ms for 2,000,
 // 5 ms for 5,000. Further ones, for any number of windows ahead, only evaluate it.

@@ -24,7 +24,7 @@ struct Budget {
 // than it wanted; (0, 0) where not even the minima fit.
 [[nodiscard]] PerRole<Replicas> budget_pair_reference(const Budget&, PerRole<Replicas> wanted);
 
-// Ours (`budget_clamp: shrink_only`): the same proportions, but no role gets more than it wanted, and none is
+// Ours: the same proportions, but no role gets more than it wanted, and none is
 // cut below what it serves with to make room for another's growth. Where the minima do not fit, counts stay
 // at what serves now.
 [[nodiscard]] PerRole<Replicas> budget_pair_shrink_only(const Budget&, PerRole<Replicas> wanted,

@@ -1,6 +1,6 @@
-// One clamp after all proposals (policy `last_clamp: always`), in a fixed order: step bound, guard, minimum,
-// floor, budget. Each stage that changes a role's proposal writes its name into the role's `why`. Cases
-// A14-A18, A21.
+// One clamp after the proposals of a threshold target under the default preset, in a fixed order: step bound,
+// guard, minimum, budget. Each stage that changes a role's proposal writes its name into the role's `why`.
+// Cases A14-A18, A21.
 #pragma once
 
 #include <optional>
@@ -9,19 +9,14 @@
 #include "core/tick.hpp"
 #include "plan/classic/budget.hpp"
 #include "plan/classic/load_pass.hpp"
-#include "plan/classic/throughput_pass.hpp"
 
 namespace dynaplan::plan {
 
 struct ClampInput {
     TimePoint now{};
-    bool throughput_tick = false;
-    bool arrivals = false;          // the last traffic reading counted a request
-    bool idle = false;              // traffic has been idle for idle_windows
-    bool window_idle = false;       // this window's traffic was idle
-    std::optional<Reason> unknown;  // traffic could not be read: nothing shrinks on what is not known
+    bool arrivals = false;  // the last traffic reading counted a request
+    bool idle = false;      // traffic has been idle for idle_windows
     const LoadProposal* load = nullptr;
-    const ThroughputProposal* throughput = nullptr;
     const PerRole<RoleFacts>* roles = nullptr;
     const PerRole<Restraint>* restraint = nullptr;
     const Budget* budget = nullptr;
@@ -33,8 +28,7 @@ struct ClampResult {
     bool cancels = false;
     PerRole<std::optional<Replicas>> asked;
     PerRole<std::optional<Replicas>> without_budget;
-    PerRole<std::optional<Reason>> held;              // a restraint kept the role from following its proposal
-    PerRole<std::optional<Replicas>> floor_in_force;  // for the ticks until the next throughput pass
+    PerRole<std::optional<Reason>> held;  // a restraint kept the role from following its proposal
 };
 
 class FinalClamp {
@@ -51,18 +45,13 @@ private:
         Reason source = Reason::no_change;
         bool cancels = false;
         std::optional<Reason> held;
-        std::optional<Replicas> needed;  // where that is more than was wanted
     };
     [[nodiscard]] Course proposal(const ClampInput&, Role) const;
-    [[nodiscard]] static Replicas lowered_by_steps(const ClampInput&, Role, Replicas wanted);
     [[nodiscard]] Replicas minimum(const ClampInput&, Role) const;
     [[nodiscard]] bool lowering_sustained(const ClampInput&, const Restraint&) const;
-    // What a shrinking has to leave, by the forecasts of the last ten minutes and of this tick.
-    [[nodiscard]] static std::optional<Replicas> needed(const ClampInput&, Role);
     void guard(const ClampInput&, Role, Course&) const;
     void stage(Course&, Replicas value, ClampStage, std::vector<ClampStage>&) const;
     [[nodiscard]] static PerRole<Replicas> kept(const ClampInput&, const PerRole<Course>&);
-    [[nodiscard]] static PerRole<Replicas> spared(const ClampInput&, PerRole<Replicas> kept);
     [[nodiscard]] std::optional<Reason> held_by(const Course&, const std::vector<ClampStage>&) const;
     [[nodiscard]] Reason reason_of(const Course&, const std::vector<ClampStage>&) const;
 

@@ -24,7 +24,7 @@ LoadProposal LoadPass::run(const LoadInput& in) {
         proposal.silent[role] = rosters_[role].silent;
         proposal.stuck[role] = rosters_[role].stuck;
     }
-    if (config_.policy.partial_knowledge != PartialKnowledge::reference) {
+    if (!config_.follows_dynamo()) {
         combine_per_role(in, proposal);
     } else if (config_.mode == Mode::disagg) {
         combine_disagg(in, proposal);
@@ -38,8 +38,7 @@ LoadProposal LoadPass::run(const LoadInput& in) {
 
 std::optional<Reason> LoadPass::gate(const LoadInput& in, Role role) {
     const RoleFacts& facts = in.roles[role];
-    const bool waits =
-        config_.policy.scaling_guard == ScalingGuard::reference && config_.mode != Mode::disagg;
+    const bool waits = config_.follows_dynamo() && config_.mode != Mode::disagg;
     const bool in_progress = waits && facts.expected && *facts.expected != facts.ready;
     const bool empty = rosters_[role].engines.empty();
     if (empty && config_.mode == Mode::agg)
@@ -55,12 +54,10 @@ Electorate LoadPass::electorate(const LoadInput& in, Role role) const {
     Electorate who;
     who.role = role;
     who.ready = facts.ready;
-    who.base = config_.policy.scaling_guard == ScalingGuard::always ? std::max(facts.ready, facts.standing())
-                                                                    : facts.ready;
+    who.base = config_.follows_dynamo() ? facts.ready : std::max(facts.ready, facts.standing());
     who.minimum = facts.minimum;
-    if (facts.floor_known) who.demand_floor = facts.floor;
     who.roster = &rosters_[role];
-    who.input = SignalInput::of(*facts.models, facts.capabilities, in.traffic, in.now);
+    who.input = SignalInput::of(facts.models->fleet(), facts.capabilities, in.traffic);
     return who;
 }
 
@@ -156,55 +153,21 @@ void LoadPass::decide_side(const LoadInput& in, Role role, LoadProposal& proposa
     proposal.room[role] = vote.room;
 }
 
-// Grows on either side; shrinks only if both are known and below (case A09, Q01, Q11).
-void LoadPass::decide_agg_sides(const LoadInput& in, LoadProposal& proposal) {
-    if (const std::optional<Reason> stop = gate(in, Role::decode)) {
-        proposal.reason = *stop;
-        return;
-    }
-    proposal.ttft = vote(in, Role::decode, agg_ttft);
-    proposal.itl = vote(in, Role::decode, agg_itl);
-    proposal.reason_of = {proposal.ttft->reason, proposal.itl->reason};
-    const Vote& p = *proposal.ttft;
-    const Vote& d = *proposal.itl;
-    proposal.room.decode = p.room && d.room ? std::min(p.room, d.room) : p.room ? p.room : d.room;
-    const auto grows = [](const Vote& v) { return v.reason == Reason::scale_up; };
-    const auto shrinks = [](const Vote& v) { return v.reason == Reason::scale_down; };
-    if (grows(p) || grows(d)) {
-        proposal.reason = Reason::scale_up;
-        proposal.value.decode =
-            std::max(grows(p) ? *p.desired : Replicas{0}, grows(d) ? *d.desired : Replicas{0});
-    } else if (shrinks(p) && shrinks(d)) {
-        proposal.reason = Reason::scale_down;
-        proposal.value.decode = std::max(*p.desired, *d.desired);
-    } else if (!p.known() || !d.known()) {
-        proposal.reason = !p.known() ? p.reason : d.reason;
-    } else {
-        proposal.reason = p.reason != Reason::no_change && !shrinks(p) ? p.reason
-                          : !shrinks(d)                                ? d.reason
-                                                                       : Reason::no_change;
-    }
-}
-
 void LoadPass::combine_per_role(const LoadInput& in, LoadProposal& proposal) {
-    if (config_.mode == Mode::agg && !config_.easy()) {
-        decide_agg_sides(in, proposal);
-    } else {
-        for (const Role role : roles_in(config_.mode)) decide_side(in, role, proposal);
-        // The aggregate: what moves first, else the first reason that is not "no change".
-        const auto weight = [](const std::optional<Reason>& r) {
-            if (!r) return 0;
-            switch (*r) {
-                case Reason::scale_up: return 4;
-                case Reason::scale_down: return 3;
-                case Reason::no_change: return 1;
-                default: return 2;
-            }
-        };
-        const bool prefill_first = weight(proposal.reason_of.prefill) >= weight(proposal.reason_of.decode);
-        proposal.reason = prefill_first ? proposal.reason_of.prefill : proposal.reason_of.decode;
-        if (config_.mode != Mode::disagg) proposal.reason_of = {};
-    }
+    for (const Role role : roles_in(config_.mode)) decide_side(in, role, proposal);
+    // The aggregate: what moves first, else the first reason that is not "no change".
+    const auto weight = [](const std::optional<Reason>& r) {
+        if (!r) return 0;
+        switch (*r) {
+            case Reason::scale_up: return 4;
+            case Reason::scale_down: return 3;
+            case Reason::no_change: return 1;
+            default: return 2;
+        }
+    };
+    const bool prefill_first = weight(proposal.reason_of.prefill) >= weight(proposal.reason_of.decode);
+    proposal.reason = prefill_first ? proposal.reason_of.prefill : proposal.reason_of.decode;
+    if (config_.mode != Mode::disagg) proposal.reason_of = {};
     proposal.decided = proposal.value.prefill || proposal.value.decode;
 }
 

@@ -1,9 +1,8 @@
 // The load pass of a tick: what the engines' own reports ask for, before any clamp.
 //
 // Gates come first (an earlier change in progress, no reports, a count that does not match), then the votes,
-// then the votes are combined to one load value per role. How the two sides of a deployment combine is the
-// policy `partial_knowledge`: `reference` as core semantics 6 and 7, `per_role` lets no unknown side silence
-// the other.
+// then the votes are combined to one load value per role. Under preset dynamo, the two sides of a deployment
+// combine as in core semantics 6 and 7. Otherwise no unknown side silences the other.
 #pragma once
 
 #include <optional>
@@ -39,7 +38,7 @@ struct LoadProposal {
 
 class LoadPass {
 public:
-    explicit LoadPass(const PlannerConfig& config) : config_{config}, roster_rule_{config.policy} {}
+    explicit LoadPass(const PlannerConfig& config) : config_{config}, roster_rule_{config} {}
     [[nodiscard]] LoadProposal run(const LoadInput&);
 
 private:
@@ -48,7 +47,6 @@ private:
     void combine_agg(const LoadInput&, LoadProposal&);
     void combine_per_role(const LoadInput&, LoadProposal&);
     void decide_side(const LoadInput&, Role, LoadProposal&);
-    void decide_agg_sides(const LoadInput&, LoadProposal&);
 
     // The gates that a role's votes stand behind; empty when they may vote.
     [[nodiscard]] std::optional<Reason> gate(const LoadInput&, Role);

@@ -1,4 +1,4 @@
-// How long the classic policy waits before it scales down, and how far ahead it orders.
+// How long a threshold target of the default preset waits before it scales down.
 #pragma once
 
 #include "plan/fleet/guard.hpp"
@@ -10,6 +10,6 @@ namespace dynaplan::plan {
 // Adds what the role's history says to the input of a tick, which has the guard's restraint.
 void add_patience(Role, const Guard&, const PlannerConfig&, TickInput&);
 // Adds the result of a tick to the role's history.
-void remember_tick(Role, Guard&, const PlannerConfig&, const ScheduledTick&, const TickResult&);
+void remember_tick(Role, Guard&, const ScheduledTick&, const TickResult&);
 
 }  // namespace dynaplan::plan

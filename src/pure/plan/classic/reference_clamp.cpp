@@ -24,20 +24,13 @@ int weight_of_label(Reason r) {
 
 }  // namespace
 
-ScalingTarget clamp_to_budget(ScalingTarget wanted, const PerRole<RoleFacts>& roles, const Budget& budget,
-                              const PlannerConfig& c) {
-    const bool shrink_only = c.policy.budget_clamp == BudgetClamp::shrink_only;
+ScalingTarget clamp_to_budget(ScalingTarget wanted, const Budget& budget, const PlannerConfig& c) {
     if (c.mode == Mode::disagg) {
-        PerRole<Replicas> pair{*wanted.prefill, *wanted.decode};
-        pair = shrink_only ? budget_pair_shrink_only(budget, pair, {roles.prefill.ready, roles.decode.ready})
-                           : budget_pair_reference(budget, pair);
+        const PerRole<Replicas> pair = budget_pair_reference(budget, {*wanted.prefill, *wanted.decode});
         return {pair.prefill, pair.decode};
     }
     const Role role = entry_role(c.mode);
-    const Replicas count = *wanted[role];
-    wanted[role] = shrink_only ? budget_single_shrink_only(budget, role, std::max(count, roles[role].minimum),
-                                                           roles[role].ready)
-                               : budget_single_reference(budget, role, count);
+    wanted[role] = budget_single_reference(budget, role, *wanted[role]);
     return wanted;
 }
 
@@ -56,7 +49,7 @@ std::optional<ScalingTarget> clamp_load(LoadProposal& proposal, const PerRole<Ro
         target[role] =
             disagg || c.mode == Mode::agg ? std::max(floored[role], roles[role].minimum) : floored[role];
     }
-    target = clamp_to_budget(target, roles, budget, c);
+    target = clamp_to_budget(target, budget, c);
 
     const bool emits_unchanged = !agg_sla && c.policy.equal_decision == EqualDecision::reference;
     bool changed = false;

@@ -1,4 +1,4 @@
-// The clamps of the reference, each at its own place and with its own label (policy `last_clamp: reference`).
+// The clamps of the reference, each at its own place and with its own label.
 // Source: specification, core semantics 6, 7 and 9.
 #pragma once
 
@@ -15,7 +15,6 @@ namespace dynaplan::plan {
 [[nodiscard]] std::optional<ScalingTarget> clamp_load(LoadProposal&, const PerRole<RoleFacts>&, const Budget&,
                                                       const PlannerConfig&);
 // The budget alone, over a count for each role of the mode. A throughput pass gets no other clamp.
-[[nodiscard]] ScalingTarget clamp_to_budget(ScalingTarget, const PerRole<RoleFacts>&, const Budget&,
-                                            const PlannerConfig&);
+[[nodiscard]] ScalingTarget clamp_to_budget(ScalingTarget, const Budget&, const PlannerConfig&);
 
 }  // namespace dynaplan::plan

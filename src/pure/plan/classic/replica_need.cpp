@@ -7,15 +7,13 @@
 
 #include "model/capacity.hpp"
 #include "model/estimate.hpp"
-#include "model/percentile_capacity.hpp"
 
 namespace dynaplan::plan {
 
 namespace {
 
 profile::SizingSettings sizing_settings(const PlannerConfig& c) {
-    profile::SizingSettings s =
-        c.policy.profile_use == ProfileUse::reference ? profile::reference_sizing : profile::SizingSettings{};
+    profile::SizingSettings s = profile::reference_sizing;
     if (c.no_correction) s.correction = profile::CorrectionRule::off;
     return s;
 }
@@ -29,12 +27,6 @@ void ReplicaNeed::observe(const Reading<Traffic>& reading, const RoleFacts& deco
     const Traffic& t = reading.value();
     profile_.observe(reading, decode.ready,
                      model::tokens_per_pass(t.accept_length, decode.capabilities.speculative_nextn));
-    take_lengths(t);
-}
-
-void ReplicaNeed::take_lengths(const Traffic& t) {
-    isl_.add(t.isl_buckets);
-    osl_.add(t.osl_buckets);
 }
 
 PerRole<std::optional<double>> ReplicaNeed::correction() const {
@@ -56,7 +48,6 @@ Result<void> ReplicaNeed::use(const std::optional<profile::PrefillSweep>& prefil
 
 bool ReplicaNeed::interpolates() const {
     if (config_.mode == Mode::agg || config_.throughput_method == ThroughputMethod::regression) return false;
-    if (config_.ttft_percentile || config_.itl_percentile) return false;
     return std::ranges::all_of(roles_in(config_.mode), [this](Role role) { return profile_.has(role); });
 }
 
@@ -66,23 +57,18 @@ Need ReplicaNeed::operator()(Role role, const EngineLoad& load, const RoleFacts&
         return {};  // no profile
     const double rps = regressed_rps(role, load, facts);
     if (!(rps > 0.0)) return {};
-    return {rps,
-            replicas_for(load.traffic.num_req / load.duration.count(), rps * facts.ranks, facts.minimum)};
+    return {rps, replicas_for(load.traffic.num_req / load.duration.count(), rps, facts.minimum)};
 }
 
 Need ReplicaNeed::interpolated(Role role, const EngineLoad& load, const RoleFacts& facts) const {
     const profile::Demand demand{load.traffic.num_req, load.traffic.isl, load.traffic.osl, load.duration};
-    profile::Terms terms{
+    const profile::Terms terms{
         .gpus = std::max(Gpus{1}, facts.capabilities.num_gpu.value_or(Gpus{1})),
         .minimum = facts.minimum,
         .target = role == Role::prefill ? config_.ttft : config_.itl,
         .accept_length = model::tokens_per_pass(load.accept_length, facts.capabilities.speculative_nextn)};
-    auto need = profile_.need(role, demand, terms);
-    if (need && !need->target_met && relaxes()) {
-        terms.target += need->latency;
-        need = profile_.need(role, demand, terms);
-    }
-    return need ? Need{need->engine_rps / facts.ranks, need->replicas} : Need{};  // of all ranks together
+    const auto need = profile_.need(role, demand, terms);
+    return need ? Need{need->engine_rps, need->replicas} : Need{};
 }
 
 double ReplicaNeed::regressed_rps(Role role, const EngineLoad& load, const RoleFacts& facts) const {
@@ -90,62 +76,30 @@ double ReplicaNeed::regressed_rps(Role role, const EngineLoad& load, const RoleF
     model::Fit fit = facts.models->fleet().fit();
     // Where only loaded passes were seen, the floor of the fit must not make the target look unreachable.
     fit.floor = std::min(fit.floor, std::chrono::duration<double>(target).count());
-    if (config_.mode == Mode::agg) return agg_rps(fit, load, facts);
-    return role == Role::prefill ? prefill_rps(fit, load, facts) : decode_rps(fit, load, facts);
-}
-
-double ReplicaNeed::agg_rps(const model::Fit& fit, const EngineLoad& load, const RoleFacts& facts) const {
     const Capabilities& caps = facts.capabilities;
-    model::AggLoad agg{load.traffic.isl,
-                       load.traffic.osl,
-                       load.kv_hit_rate,
-                       facts.models->fleet().avg_isl(load.now),
-                       caps.max_num_batched_tokens,
-                       caps.max_kv_tokens,
-                       caps.max_num_seqs,
-                       config_.ttft,
-                       config_.itl,
-                       model::tokens_per_pass(load.accept_length, caps.speculative_nextn)};
-    const model::Capacity c = model::agg_capacity(fit, agg);
-    if (c.sla_met || !relaxes()) return c.rps;
-    if (c.ttft_ms > config_.ttft.count()) agg.ttft_target = config_.ttft + Millis{c.ttft_ms};
-    if (c.itl_ms > config_.itl.count()) agg.itl_target = config_.itl + Millis{c.itl_ms};
-    return model::agg_capacity(fit, agg).rps;
-}
-
-// One prompt after the other: the mean asks nothing of the target, a percentile does.
-double ReplicaNeed::prefill_rps(const model::Fit& fit, const EngineLoad& load, const RoleFacts& facts) const {
-    model::PrefillLoad prefill{load.traffic.isl, load.kv_hit_rate, facts.capabilities.max_num_batched_tokens,
-                               config_.ttft};
-    if (!config_.ttft_percentile) return model::prefill_capacity(fit, prefill).rps;
-    const auto capacity = [&] {
-        return model::prefill_capacity(fit, prefill, isl_.distribution(), *config_.ttft_percentile);
-    };
-    const model::Capacity c = capacity();
-    if (c.sla_met || !relaxes()) return c.rps;
-    prefill.ttft_target += Millis{c.ttft_ms};
-    return capacity().rps;
-}
-
-double ReplicaNeed::decode_rps(const model::Fit& fit, const EngineLoad& load, const RoleFacts& facts) const {
-    const Capabilities& caps = facts.capabilities;
-    model::DecodeLoad decode{load.traffic.isl + load.traffic.osl / 2.0,
-                             load.traffic.osl,
-                             caps.max_kv_tokens,
-                             caps.max_num_seqs,
-                             facts.models->fleet().max_observed_kv(),
-                             config_.itl,
-                             model::tokens_per_pass(load.accept_length, caps.speculative_nextn)};
-    const auto capacity = [&] {
-        if (!config_.itl_percentile) return model::decode_capacity(fit, decode);
-        return model::decode_capacity(fit, decode, isl_.distribution(), osl_.distribution(),
-                                      *config_.itl_percentile);
-    };
-    const model::Capacity c = capacity();
-    if (c.sla_met || !relaxes()) return c.rps;
-    // Far below what an empty engine takes, the target no longer says how much more may be added.
-    decode.itl_target = Millis{c.itl_ms} + std::max(config_.itl, Millis{c.itl_ms / 2.0});
-    return capacity().rps;
+    const double tokens_per_pass = model::tokens_per_pass(load.accept_length, caps.speculative_nextn);
+    if (config_.mode == Mode::agg) {
+        const model::AggLoad agg{load.traffic.isl,
+                                 load.traffic.osl,
+                                 load.kv_hit_rate,
+                                 facts.models->fleet().avg_isl(),
+                                 caps.max_num_batched_tokens,
+                                 caps.max_kv_tokens,
+                                 caps.max_num_seqs,
+                                 config_.ttft,
+                                 config_.itl,
+                                 tokens_per_pass};
+        return model::agg_capacity(fit, agg).rps;
+    }
+    if (role == Role::prefill) {
+        const model::PrefillLoad prefill{load.traffic.isl, load.kv_hit_rate, caps.max_num_batched_tokens,
+                                         config_.ttft};
+        return model::prefill_capacity(fit, prefill).rps;
+    }
+    const model::DecodeLoad decode{
+        load.traffic.isl + load.traffic.osl / 2.0, load.traffic.osl, caps.max_kv_tokens, caps.max_num_seqs,
+        facts.models->fleet().max_observed_kv(),   config_.itl,      tokens_per_pass};
+    return model::decode_capacity(fit, decode).rps;
 }
 
 std::optional<Replicas> replicas_for(double demand_rps, double engine_rps, Replicas minimum) {

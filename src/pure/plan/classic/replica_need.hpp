@@ -4,14 +4,6 @@
 //
 // Source: specification, traffic and profiles 2.4 (interpolation) and 3 (regression). An aggregated engine
 // has no formula of the first kind, and always goes by the second.
-//
-// `ttft_percentile` and `itl_percentile` size a role by that percentile instead of the mean, with the lengths
-// spread as those of the latest requests were (model/percentile_capacity). Profiles know means only, so that
-// the regressions answer then.
-//
-// Under `unreachable_sla: ignore` a target that an empty engine misses at batch 1 is no reason to ask for one
-// replica per request (case A08): the engine is filled until the load adds a whole target to what the empty
-// engine takes.
 #pragma once
 
 #include <optional>
@@ -20,8 +12,8 @@
 #include "core/reading.hpp"
 #include "core/result.hpp"
 #include "core/traffic.hpp"
-#include "model/recent_lengths.hpp"
 #include "plan/classic/role_facts.hpp"
+#include "plan/classic/stored_layouts.hpp"
 #include "plan/demand/demand_forecast.hpp"
 #include "profile/sizing.hpp"
 
@@ -32,7 +24,6 @@ struct EngineLoad {
     Seconds duration{0.0};  // of the window
     double kv_hit_rate = 0.0;
     std::optional<double> accept_length;  // as measured
-    TimePoint now{};
 };
 
 struct Need {
@@ -47,11 +38,8 @@ public:
 
     // Profiles, before anything else; fails where the decode sweep cannot be interpolated.
     Result<void> use(const std::optional<profile::PrefillSweep>&, const std::optional<profile::DecodeSweep>&);
-    // The traffic of one window: moves the correction factors of the profile, and tells how lengths are
-    // spread.
+    // The traffic of one window: moves the correction factors of the profile.
     void observe(const Reading<Traffic>&, const RoleFacts& decode);
-    // Of earlier traffic: how lengths were spread.
-    void take_lengths(const Traffic&);
 
     [[nodiscard]] Need operator()(Role, const EngineLoad&, const RoleFacts&) const;
 
@@ -61,21 +49,15 @@ public:
 
     template <class Archive>
     void archive(Archive& a) {
-        a(profile_, isl_, osl_);
+        a(profile_, Dropped<StoredLengths>{}, Dropped<StoredLengths>{});
     }
 
 private:
-    [[nodiscard]] bool relaxes() const { return config_.policy.unreachable_sla == UnreachableSla::ignore; }
     [[nodiscard]] double regressed_rps(Role, const EngineLoad&, const RoleFacts&) const;
-    [[nodiscard]] double agg_rps(const model::Fit&, const EngineLoad&, const RoleFacts&) const;
-    [[nodiscard]] double prefill_rps(const model::Fit&, const EngineLoad&, const RoleFacts&) const;
-    [[nodiscard]] double decode_rps(const model::Fit&, const EngineLoad&, const RoleFacts&) const;
     [[nodiscard]] Need interpolated(Role, const EngineLoad&, const RoleFacts&) const;
 
     PlannerConfig config_;
     profile::Sizing profile_;
-    model::RecentLengths isl_;
-    model::RecentLengths osl_;
 };
 
 // ceil(demand / rps), at least the minimum; nothing where that is not a number a fleet can have (Q15).

@@ -20,15 +20,7 @@ model::RoleModelSettings model_settings(const PlannerConfig& c, Role role) {
     s.model.window = c.max_num_fpm_samples;
     s.model.buckets = c.fpm_sample_bucket_size;
     s.model.min_observations = c.load_min_observations;
-    s.model.retirement = c.policy.retirement;
-    s.model.axis_bounds = c.policy.axis_bounds;
-    s.model.regression_fit = c.policy.regression_fit;
-    s.model.estimate_floor = c.policy.estimate_floor;
-    s.model.averages = c.policy.averages;
-    s.model.averages_window = c.policy.averages_window;
-    s.scope = c.policy.regression_scope;
     s.warmup_outlier = c.policy.warmup_outlier;
-    s.error_max = c.policy.model_error_max;
     return s;
 }
 
@@ -59,18 +51,11 @@ void Rules::bootstrap(Role role, std::span<const ForwardPass> passes) {
 Result<void> Rules::use_profile(const std::optional<profile::PrefillSweep>& prefill,
                                 const std::optional<profile::DecodeSweep>& decode) {
     if (auto used = throughput_.need().use(prefill, decode); !used) return used;
-    const auto agg = config_.policy.profile_use == ProfileUse::reference ? profile::AggBootstrap::decode_only
-                                                                         : profile::AggBootstrap::both;
-    const auto passes = profile::bootstrap_passes(config_.mode, prefill ? &*prefill : nullptr,
-                                                  decode ? &*decode : nullptr, agg);
+    const auto passes =
+        profile::bootstrap_passes(config_.mode, prefill ? &*prefill : nullptr, decode ? &*decode : nullptr,
+                                  profile::AggBootstrap::decode_only);
     for (const Role role : all_roles) bootstrap(role, passes[role]);
     return {};
-}
-
-bool Rules::take_report(Role role, const EngineObservation& e, TimePoint now) {
-    if (config_.policy.fpm_sampling != FpmSampling::every || config_.easy()) return true;
-    if (config_.follows_arrivals()) throughput_.live_need().passed(role, e.pass, capabilities_[role]);
-    return models_[role].observe(e.engine, e.pass, now);
 }
 
 void Rules::forget(Role role, EngineIndex engine) { models_[role].forget(engine); }
@@ -80,17 +65,14 @@ void Rules::observe_traffic(const Reading<Traffic>& reading, Seconds window) {
 }
 
 LastTraffic Rules::last_traffic() const {
-    return {
-        model::clamp_kv_hit_rate(throughput_.last_kv_hit_rate()),
-        config_.policy.regression_scope == RegressionScope::engine ? throughput_.last_isl() : std::nullopt,
-        throughput_.last_accept_length()};
+    return {model::clamp_kv_hit_rate(throughput_.last_kv_hit_rate()), throughput_.last_accept_length()};
 }
 
-bool Rules::in_breach(Role role, const EngineObservation& engine, TimePoint now) const {
+bool Rules::in_breach(Role role, const EngineObservation& engine, TimePoint) const {
     if (config_.easy()) return false;
-    const SignalInput in = SignalInput::of(models_[role], capabilities_[role], last_traffic(), now);
+    const SignalInput in = SignalInput::of(models_[role].fleet(), capabilities_[role], last_traffic());
     const auto above = [&](const Signal& signal, Millis target) {
-        const std::optional<double> ms = signal.estimate(in, engine, 1.0);
+        const std::optional<double> ms = signal.estimate(in, engine);
         return ms && *ms > target.count();
     };
     if (config_.mode == Mode::agg) return above(agg_ttft, config_.ttft) || above(agg_itl, config_.itl);
@@ -135,9 +117,6 @@ PerRole<RoleFacts> Rules::facts() const {
         f.expected = expected_[role];
         f.minimum = config_.minimum(role);
         f.floor = floors_[role];
-        f.floor_known = floor_known_;
-        f.floor_in_force = floor_in_force_[role];
-        f.ranks = ranks_[role];
         f.capabilities = capabilities_[role];
         f.models = &models_[role];
     }
@@ -153,15 +132,9 @@ Budget Rules::budget() const {
 TickResult Rules::on_tick(const ScheduledTick& tick, const TickInput& in) {
     TickResult result;
     if (in.worker_counts) take_inventory(*in.worker_counts);
-    // By readings alone a replica counts as one engine, as in the reference.
-    for (const Role role : all_roles) {
-        if (config_.follows_arrivals() && in.ranks[role]) ranks_[role] = *in.ranks[role];
-    }
     ThroughputProposal throughput;
     LoadProposal load;
-    if (config_.follows_arrivals() && in.fpm) throughput_.live_need().look(*in.fpm, facts(), in.now);
     if (tick.run_throughput) throughput = run_throughput(in, tick, result);
-    if (config_.follows_arrivals() && tick.run_load) follow_arrivals(in, throughput, result);
     if (tick.run_load) {
         // Nobody asks for it then; where it is handed in, it feeds what a throughput tick would feed (3.4).
         if (!tick.run_throughput && in.traffic) throughput_.observe(*in.traffic, tick.traffic_duration, true);
@@ -169,10 +142,10 @@ TickResult Rules::on_tick(const ScheduledTick& tick, const TickInput& in) {
         next_load_ = in.now + config_.load_adjustment_interval;
     }
     explain(load, throughput, result);
-    if (config_.policy.last_clamp == LastClamp::always) {
-        finish_always(in, tick, load, throughput, result);
-    } else {
+    if (config_.follows_dynamo()) {
         finish_reference(load, throughput, result);
+    } else {
+        finish_always(in, tick, load, result);
     }
     result.diagnostics.load_decision_reason = load.reason;
     result.diagnostics.load_decision_reason_of = load.reason_of;
@@ -198,9 +171,7 @@ ThroughputProposal Rules::run_throughput(const TickInput& in, const ScheduledTic
     const Seconds window =
         tick.traffic_duration > Seconds{0.0} ? tick.traffic_duration : config_.throughput_adjustment_interval;
     throughput_.observe(reading, window, true);
-    if (config_.follows_arrivals()) throughput_.live_need().read(reading, window, in.now);
-    ThroughputProposal p =
-        throughput_.run(reading, {in.now, window, in.startup}, facts(), result.diagnostics);
+    ThroughputProposal p = throughput_.run(reading, window, facts(), result.diagnostics);
     for (const Role role : all_roles) {
         if (!config_.max_throughput_scaling_replicas || !p.replicas[role]) continue;
         const Replicas standing = expected_[role].value_or(ready_[role]);
@@ -219,30 +190,16 @@ ThroughputProposal Rules::run_throughput(const TickInput& in, const ScheduledTic
     const Traffic measured = reading.is_known() ? reading.value() : Traffic{};
     result.ttft_over_estimate = ttft_audit_.close(measured.ttft);
     result.itl_over_estimate = itl_audit_.close(measured.itl);
-    if (p.decided) result.needed_with_margin = p.with_margin;
     next_throughput_ = in.now + config_.throughput_adjustment_interval;
     return p;
-}
-
-// What arrivals need now is newer than the forecast of a window, and takes its place once it is known.
-void Rules::follow_arrivals(const TickInput& in, ThroughputProposal& throughput, TickResult& result) {
-    PerRole<RoleFacts> roles = facts();
-    for (const Role role : all_roles) roles[role].starting_for = in.starting_for[role];
-    ThroughputProposal live = throughput_.live(
-        {in.now, config_.throughput_adjustment_interval, in.startup_expected}, roles, result.diagnostics);
-    if (!live.decided || idle()) return;
-    set_floors(live);
-    result.needed_with_margin = live.with_margin;
-    throughput = std::move(live);
 }
 
 LoadProposal Rules::run_load(const TickInput& in, TickResult& result) {
     LoadProposal none;
     if (!in.fpm) return none;
-    if (config_.policy.fpm_sampling != FpmSampling::every && !config_.easy()) {
+    if (!config_.easy()) {
         for (const Role role : roles_in(config_.mode)) {
-            for (const EngineObservation& e : (*in.fpm)[role])
-                models_[role].observe(e.engine, e.pass, in.now);
+            for (const EngineObservation& e : (*in.fpm)[role]) models_[role].observe(e.engine, e.pass);
         }
     }
     if (!config_.enable_load_scaling) {
@@ -260,14 +217,7 @@ LoadProposal Rules::run_load(const TickInput& in, TickResult& result) {
     if (proposal.itl) result.diagnostics.estimated_itl = proposal.itl->estimate_max;
     if (proposal.ttft) ttft_audit_.estimated(proposal.ttft->estimate_mean);
     if (proposal.itl) itl_audit_.estimated(proposal.itl->estimate_mean);
-    if (proposal.ttft) result.best_reachable_ttft = proposal.ttft->best_reachable;
-    if (proposal.itl) result.best_reachable_itl = proposal.itl->best_reachable;
     return proposal;
-}
-
-// Engines know of requests before the next reading does.
-bool Rules::idle() const {
-    return throughput_.idle() && !(config_.follows_arrivals() && throughput_.live_need().arriving());
 }
 
 void Rules::set_floors(const ThroughputProposal& p) {
@@ -283,7 +233,7 @@ void Rules::finish_reference(LoadProposal& load, const ThroughputProposal& throu
     const bool by_throughput = throughput.decided && !config_.enable_load_scaling;
     const auto finish = [&](LoadProposal& proposal, const Budget& limits) {
         auto target = clamp_load(proposal, roles, limits, config_);
-        if (!target && by_throughput) target = clamp_to_budget(throughput.replicas, roles, limits, config_);
+        if (!target && by_throughput) target = clamp_to_budget(throughput.replicas, limits, config_);
         return target;
     };
     Budget unlimited = budget();
@@ -300,18 +250,14 @@ void Rules::finish_reference(LoadProposal& load, const ThroughputProposal& throu
 }
 
 void Rules::finish_always(const TickInput& in, const ScheduledTick& tick, LoadProposal& load,
-                          const ThroughputProposal& throughput, TickResult& result) {
+                          TickResult& result) const {
     const PerRole<RoleFacts> roles = facts();
     const Budget limits = budget();
     ClampInput clamp;
     clamp.now = in.now;
-    clamp.throughput_tick = tick.run_throughput;
     clamp.arrivals = throughput_.arrivals() || in.unmeasured_arrivals;
-    clamp.idle = idle();
-    clamp.window_idle = tick.run_throughput && throughput_.idle_time() > Seconds{0.0};
-    if (throughput_.unknown()) clamp.unknown = Reason::traffic_unknown;
+    clamp.idle = throughput_.idle();
     clamp.load = &load;
-    clamp.throughput = &throughput;
     clamp.roles = &roles;
     clamp.restraint = &in.restraint;
     clamp.budget = &limits;
@@ -321,9 +267,6 @@ void Rules::finish_always(const TickInput& in, const ScheduledTick& tick, LoadPr
     result.cancels = done.cancels;
     result.asked = done.asked;
     result.without_budget = done.without_budget;
-    for (const Role role : all_roles) {
-        if (done.floor_in_force[role]) floor_in_force_[role] = done.floor_in_force[role];
-    }
     // A role that a restraint holds says so, and the deployment does where nothing else moved.
     for (const Role role : all_roles) {
         if (!done.held[role] || !tick.run_load) continue;
@@ -341,7 +284,6 @@ void Rules::explain(const LoadProposal& load, const ThroughputProposal& throughp
         if (floor_known_) why.floor = floors_[role];
         why.expected = expected_[role];
         why.engines_left_out = load.silent[role] + load.stuck[role];
-        why.engines_untrusted = models_[role].engines_untrusted();
         result.engines_silent += load.silent[role];
         result.engines_stuck += load.stuck[role];
         const bool own_ttft = role == Role::prefill;
@@ -357,7 +299,6 @@ void Rules::explain(const LoadProposal& load, const ThroughputProposal& throughp
             why.engines = vote->engines;
             why.estimate_max = vote->estimate_max;
             why.estimate_min = vote->estimate_min;
-            why.best_reachable = vote->best_reachable;
             if (vote->estimate_max) {
                 why.target = vote->target;
                 why.threshold = vote->threshold;

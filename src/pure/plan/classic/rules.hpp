@@ -3,7 +3,8 @@
 //
 // State: models, predictors, floors, the last KV hit rate, the last counts, and when the next load and
 // throughput ticks are due. Nothing else: engines, guard and decisions are the Planner's, who hands in what
-// they say. Both presets are this one code path; the policy fields choose the parts.
+// they say. They run under preset dynamo, and for the threshold targets of the default preset, which have no
+// models, no forecasts, and a clamp of their own.
 //
 // One thread. Nothing fails: what cannot be decided has a Reason.
 #pragma once
@@ -47,8 +48,8 @@ public:
     TickResult on_tick(const ScheduledTick&, const TickInput&);
     TickResult on_tick(const ScheduledTick&, const TickInput&, PerRole<RolePlan>&) override;
 
-    // fpm_sampling: every. A report as it arrives; false if it was set aside as a warm-up outlier.
-    bool take_report(Role, const EngineObservation&, TimePoint now) override;
+    // The models take only the latest report of each engine, at a load tick.
+    bool take_report(Role, const EngineObservation&, TimePoint) override { return true; }
     void forget(Role, EngineIndex) override;
 
     // True when the engine's own estimate is above its target now: what pulls a load tick nearer.
@@ -65,18 +66,19 @@ public:
     [[nodiscard]] const DemandForecast& demand() const override { return throughput_.demand(); }
     // A reading that no tick asked for: keeps its hit rate and whether requests arrive.
     void observe_traffic(const Reading<Traffic>&, Seconds window) override;
-    // The process has not run for a while.
-    void resume() override { throughput_.live_need().resume(); }
+    void resume() override {}
 
     [[nodiscard]] std::uint32_t revision() const override { return 2; }
     [[nodiscard]] ModelSummary model_summary(Role) const override;
-    [[nodiscard]] EngineSummary engine_summary(Role, EngineIndex) const override;
-    void survey_engine(Role, EngineIndex, EngineSurvey&) const override;
+    [[nodiscard]] EngineSummary engine_summary(Role, EngineIndex) const override { return {}; }
+    void survey_engine(Role, EngineIndex, EngineSurvey&) const override {}
     [[nodiscard]] std::vector<ForwardPass> samples(Role) const override;
     [[nodiscard]] std::optional<Seconds> predict(Role, std::optional<EngineIndex>,
                                                  const ScheduledRequests&) const override;
     void save(PolicySection, StateWriter&) override;
     void load(PolicySection, StateReader&) override;
+    // See model::RoleModel::read_version_2.
+    void read_models_version_2(StateReader&, bool timed_averages);
 
 private:
     template <class Archive>
@@ -87,15 +89,12 @@ private:
     [[nodiscard]] PerRole<RoleFacts> facts() const;
     [[nodiscard]] Budget budget() const;
     [[nodiscard]] ScheduledTick next_tick() const;
-    void follow_arrivals(const TickInput&, ThroughputProposal&, TickResult&);
     ThroughputProposal run_throughput(const TickInput&, const ScheduledTick&, TickResult&);
     LoadProposal run_load(const TickInput&, TickResult&);
     void explain(const LoadProposal&, const ThroughputProposal&, TickResult&) const;
     void finish_reference(LoadProposal&, const ThroughputProposal&, TickResult&) const;
-    void finish_always(const TickInput&, const ScheduledTick&, LoadProposal&, const ThroughputProposal&,
-                       TickResult&);
+    void finish_always(const TickInput&, const ScheduledTick&, LoadProposal&, TickResult&) const;
     void set_floors(const ThroughputProposal&);
-    [[nodiscard]] bool idle() const;
 
     static constexpr TimePoint never = at_seconds(std::numeric_limits<double>::infinity());
 
@@ -107,10 +106,8 @@ private:
     PerRole<Replicas> ready_;
     PerRole<std::optional<Replicas>> expected_;
     PerRole<Capabilities> capabilities_;
-    PerRole<double> ranks_{1.0, 1.0};  // engines of a replica, as the last tick has them
     PerRole<Replicas> floors_{Replicas{1}, Replicas{1}};
     bool floor_known_ = false;
-    PerRole<std::optional<Replicas>> floor_in_force_;
     TimePoint next_load_ = never;
     TimePoint next_throughput_ = never;
     LatencyAudit ttft_audit_;

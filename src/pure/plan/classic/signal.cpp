@@ -25,64 +25,52 @@ struct Ttft {
             in.capabilities->max_num_batched_tokens.value_or(0));
     }
     static bool ready(const SignalInput& in, const EngineObservation& e) { return chunk(in, e) > 0; }
-    static double seconds(const SignalInput& in, const EngineObservation& e, const model::Fit& fit,
-                          double load) {
+    static double seconds(const SignalInput& in, const EngineObservation& e, const model::Fit& fit) {
         model::TtftQuery q;
-        q.queued_prefill_tokens = static_cast<double>(e.pass.queued.sum_prefill_tokens) * load;
+        q.queued_prefill_tokens = static_cast<double>(e.pass.queued.sum_prefill_tokens);
         q.avg_isl = in.isl;
         q.kv_hit_rate = in.kv_hit_rate;
         q.max_num_batched_tokens = chunk(in, e);
-        if (with_decode) q.decode_kv = static_cast<double>(e.pass.scheduled.sum_decode_kv_tokens) * load;
+        if (with_decode) q.decode_kv = static_cast<double>(e.pass.scheduled.sum_decode_kv_tokens);
         return model::ttft_of(fit, q);
     }
 };
 
 struct DecodeItl {
     static bool ready(const SignalInput&, const EngineObservation&) { return true; }
-    static double seconds(const SignalInput& in, const EngineObservation& e, const model::Fit& fit,
-                          double load) {
-        const model::AgeingAverages& a = in.models->averages(e.engine, in.now);
-        return model::itl_of_decode(fit, a.at(a.num_decode, in.now) * load, kv_of(e.pass) * load,
-                                    a.at(a.decode_len, in.now)) /
-               in.tokens_per_pass;
+    static double seconds(const SignalInput& in, const EngineObservation& e, const model::Fit& fit) {
+        const model::PassAverages a = in.model->averages();
+        return model::itl_of_decode(fit, a.num_decode, kv_of(e.pass), a.decode_len) / in.tokens_per_pass;
     }
 };
 
 struct AggItl {
     static bool ready(const SignalInput&, const EngineObservation&) { return true; }
-    static double seconds(const SignalInput& in, const EngineObservation& e, const model::Fit& fit,
-                          double load) {
-        const model::AgeingAverages& a = in.models->averages(e.engine, in.now);
-        return model::itl_of_agg(fit, a.at(a.prefill_tokens, in.now) * load, kv_of(e.pass) * load,
-                                 a.at(a.decode_len, in.now)) /
-               in.tokens_per_pass;
+    static double seconds(const SignalInput& in, const EngineObservation& e, const model::Fit& fit) {
+        const model::PassAverages a = in.model->averages();
+        return model::itl_of_agg(fit, a.prefill_tokens, kv_of(e.pass), a.decode_len) / in.tokens_per_pass;
     }
 };
 
 // Nothing where NaN: an optional in a loop over engines would cost more than the estimate.
 template <class Of>
-double estimate_ms(const SignalInput& in, const EngineObservation& e, double load) {
-    const model::Fit& fit = in.models->fit(e.engine);
+double estimate_ms(const SignalInput& in, const EngineObservation& e) {
+    const model::Fit& fit = in.model->fit();
     if (!fit.accepted() || !Of::ready(in, e)) return std::numeric_limits<double>::quiet_NaN();
-    if (load != 0.0) return Of::seconds(in, e, fit, load) * ms_per_second;
-    // What an empty engine would take lies outside what was seen: there the line itself answers, not the
-    // floor that an engine which has only been seen under load would put far above it.
-    model::Fit line = fit;
-    line.floor = std::min(line.floor, model::Fit{}.floor);
-    return Of::seconds(in, e, line, load) * ms_per_second;
+    return Of::seconds(in, e, fit) * ms_per_second;
 }
 
 template <class Of>
-std::optional<double> one(const SignalInput& in, const EngineObservation& e, double load) {
-    const double ms = estimate_ms<Of>(in, e, load);
+std::optional<double> one(const SignalInput& in, const EngineObservation& e) {
+    const double ms = estimate_ms<Of>(in, e);
     return std::isnan(ms) ? std::nullopt : std::optional{ms};
 }
 
 template <class Of>
-EstimateRange all(const SignalInput& in, std::span<const EngineObservation* const> engines, double load) {
+EstimateRange all(const SignalInput& in, std::span<const EngineObservation* const> engines) {
     EstimateRange range;
     for (const EngineObservation* e : engines) {
-        const double ms = estimate_ms<Of>(in, *e, load);
+        const double ms = estimate_ms<Of>(in, *e);
         if (std::isnan(ms)) continue;
         range.largest = range.engines == 0 ? ms : std::max(range.largest, ms);
         range.smallest = range.engines == 0 ? ms : std::min(range.smallest, ms);
@@ -99,14 +87,10 @@ constexpr Signal signal_of(Latency latency, bool needs_batched_tokens) {
 
 }  // namespace
 
-SignalInput SignalInput::of(const model::RoleModel& models, const Capabilities& capabilities,
-                            const LastTraffic& traffic, TimePoint now) {
-    return {&models,
-            &capabilities,
-            traffic.kv_hit_rate,
-            traffic.isl ? *traffic.isl : models.fleet().avg_isl(now),
-            model::tokens_per_pass(traffic.accept_length, capabilities.speculative_nextn),
-            now};
+SignalInput SignalInput::of(const model::EngineModel& fleet, const Capabilities& capabilities,
+                            const LastTraffic& traffic) {
+    return {&fleet, &capabilities, traffic.kv_hit_rate, fleet.avg_isl(),
+            model::tokens_per_pass(traffic.accept_length, capabilities.speculative_nextn)};
 }
 
 const Signal prefill_ttft = signal_of<Ttft<false>>(Latency::ttft, true);

@@ -1,40 +1,35 @@
 // The latencies that load scaling judges: TTFT of prefill work, ITL of decode work, each per engine.
 //
-// A signal answers for one engine at a share of its present load: 1 is now, n/(n-1) is what a survivor of a
-// scale-down would carry, 0 is an empty engine at batch 1. Milliseconds; nothing where no model answers.
+// A signal answers for one engine at its present load. Milliseconds; nothing where the model does not answer.
 #pragma once
 
 #include <optional>
 #include <span>
 
-#include "core/policy.hpp"
 #include "core/tick.hpp"
-#include "model/role_model.hpp"
+#include "model/engine_model.hpp"
 
 namespace dynaplan::plan {
 
 // What the last readings of the traffic tell of the next request.
 struct LastTraffic {
     double kv_hit_rate = 0.0;             // clamped
-    std::optional<double> isl;            // tokens
     std::optional<double> accept_length;  // tokens that a pass yields per request, as measured
 };
 
 // Everything an estimate reads besides the engine itself.
 struct SignalInput {
-    const model::RoleModel* models = nullptr;
+    const model::EngineModel* model = nullptr;
     const Capabilities* capabilities = nullptr;  // of the role, where the engine has none of its own
     double kv_hit_rate = 0.0;                    // clamped
     double isl = 0.0;                            // tokens of the next prompt
     double tokens_per_pass = 1.0;                // output tokens of a request: above 1 with speculation
-    TimePoint now{};
 
-    // The next prompt is as long as the traffic's where that is known, else as the fleet's average share of a
-    // pass.
-    static SignalInput of(const model::RoleModel&, const Capabilities&, const LastTraffic&, TimePoint now);
+    // The next prompt is as long as the fleet's average share of a pass.
+    static SignalInput of(const model::EngineModel&, const Capabilities&, const LastTraffic&);
 };
 
-using Estimate = std::optional<double> (*)(const SignalInput&, const EngineObservation&, double load);
+using Estimate = std::optional<double> (*)(const SignalInput&, const EngineObservation&);
 
 // The estimates of many engines, milliseconds: of how many, and between what.
 struct EstimateRange {
@@ -43,8 +38,7 @@ struct EstimateRange {
     double smallest = 0.0;
     double sum = 0.0;
 };
-using EstimateAll = EstimateRange (*)(const SignalInput&, std::span<const EngineObservation* const>,
-                                      double load);
+using EstimateAll = EstimateRange (*)(const SignalInput&, std::span<const EngineObservation* const>);
 
 enum class Latency : std::uint8_t { ttft, itl };
 

@@ -4,8 +4,8 @@
 // sla:  up if all estimates are above the target, down if all are below target * sensitivity (core semantics
 // 5). easy: up if any engine's queue or KV use passes a threshold, down if all are below another.
 //
-// Policies at work here: scale_down_check (who survives a scale-down), unreachable_sla (what an empty engine
-// at batch 1 misses too is no reason to grow), load_step (how many at once).
+// Only preset dynamo has sla votes. Under the default preset, an easy vote also asks whether the survivors of
+// a scale-down would stay below the threshold, and grows by as many replicas as the queue needs.
 #pragma once
 
 #include <optional>
@@ -26,16 +26,11 @@ struct Vote {
     std::optional<Millis> estimate_max;
     std::optional<Millis> estimate_min;
     std::optional<Millis> estimate_mean;
-    std::optional<Millis> best_reachable;  // where an empty engine misses the target as well
-    std::int64_t engines = 0;              // that had an estimate
-    std::optional<Room> room;              // of the survivors; empty where estimates say nothing of it
-    std::string_view missing_capability;   // without which there is no vote
+    std::int64_t engines = 0;             // that had an estimate
+    std::optional<Room> room;             // of the survivors; empty where estimates say nothing of it
+    std::string_view missing_capability;  // without which there is no vote
     Millis target{0.0};
     Millis threshold{0.0};
-    // Known means that this vote could have asked for more or less.
-    [[nodiscard]] bool known() const {
-        return reason != Reason::insufficient_data && reason != Reason::input_not_finite;
-    }
 };
 
 // A role as a vote sees it.
@@ -44,7 +39,6 @@ struct Electorate {
     Replicas ready{};  // n
     Replicas base{};   // what growth adds to: n, or the standing target where that is larger
     Replicas minimum{};
-    std::optional<Replicas> demand_floor;  // of throughput scaling, once a pass succeeded
     const Roster* roster = nullptr;
     SignalInput input;
 };
@@ -59,22 +53,9 @@ private:
     [[nodiscard]] double sensitivity() const {  // share of the target
         return static_cast<double>(config_.load_scaling_down_sensitivity) / 100.0;
     }
-    [[nodiscard]] bool checks_survivors() const {
-        return config_.policy.scale_down_check == ScaleDownCheck::consolidation;
-    }
+    [[nodiscard]] bool checks_survivors() const { return !config_.follows_dynamo(); }
 
     [[nodiscard]] Millis target_of(Latency) const;
-    void judge_unreachable(const Signal&, const Electorate&, Vote&) const;
-    [[nodiscard]] Millis within_reach(const Signal&, const Electorate&, Millis threshold) const;
-    [[nodiscard]] bool survive(const Signal&, const Electorate&, double load, double threshold_ms) const;
-    struct Queueing {  // what a wait is judged by; without an estimate only the rate itself is
-        Estimate estimate = nullptr;
-        double survivors = 1.0;
-        double threshold_ms = 0.0;
-    };
-    static bool settles_within(const Signal&, const Electorate&, const EngineObservation&, double share,
-                               double target_ms);
-    static bool rates_fit(const Electorate&, double share, const Queueing&);
     [[nodiscard]] Replicas step(const Electorate&) const;
 
     struct EasyRule;

@@ -13,7 +13,7 @@ std::int64_t windows_covered(Seconds interval, std::optional<Seconds> startup) {
 }
 
 Seconds forecast_span(const PlannerConfig& c, std::optional<Seconds> startup) {
-    if (c.policy.forecast_horizon != ForecastHorizon::startup) startup.reset();
+    if (c.follows_dynamo()) startup.reset();
     const Seconds interval = c.throughput_adjustment_interval;
     return static_cast<double>(windows_covered(interval, startup)) * interval;
 }

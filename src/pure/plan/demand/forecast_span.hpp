@@ -18,7 +18,7 @@ inline constexpr std::int64_t windows_covered_most = 20;
 // In whole windows of `interval`, 1 to windows_covered_most; 1 while no start-up has been measured.
 [[nodiscard]] std::int64_t windows_covered(Seconds interval, std::optional<Seconds> startup);
 
-// The same as time, by the policy `forecast_horizon`.
+// The same as time. Under preset dynamo, it is always one window.
 [[nodiscard]] Seconds forecast_span(const PlannerConfig&, std::optional<Seconds> startup);
 
 }  // namespace dynaplan::plan

@@ -18,10 +18,9 @@ constexpr Seconds acknowledgement_wait{1800.0};
 Guard::Guard(const PlannerConfig& c)
     : mode_{c.mode},
       classic_{!uses_pipeline(c)},
-      always_{c.policy.scaling_guard == ScalingGuard::always},
+      restrains_{!c.follows_dynamo()},
       engine_silent_{c.policy.engine_silent},
       averages_window_{c.policy.averages_window},
-      tolerant_{c.policy.reconcile == Reconcile::tolerant},
       paused_{c.paused} {
     reconfigure(c, TimePoint{});
 }
@@ -76,7 +75,7 @@ void Guard::discovery(bool complete, TimePoint now) {
 bool Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
     RoleState& s = roles_[role];
     s.workers = workers;
-    if (always_) s.fleet.drop_stale_inventory(workers.running);
+    if (restrains_) s.fleet.drop_stale_inventory(workers.running);
     const Inventory& inventory = s.fleet.inventory();
     const Replicas ready = inventory.ready.value_or(workers.running);
     const bool heard_again = ready_unknown(inventory, now);  // who is, has not started just now
@@ -85,7 +84,7 @@ bool Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
     if (grew && !heard_again) s.grown_at = now;
     // The default policy can raise an open order several times, so a start does not wait for an
     // acknowledgement.
-    if (!classic_ || !always_ || open_.empty() || !open_.back().proposal) {
+    if (!classic_ || !restrains_ || open_.empty() || !open_.back().proposal) {
         // A worker that counts though it never reported has not shown when it started.
         const bool told = listed() && !inventory.ready;
         s.fleet.startup().counted(told ? std::min(ready, workers.reported) : ready, !heard_again, now);
@@ -98,7 +97,7 @@ bool Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
     s.ready = ready;
     if (s.fleet.long_lost(now) > Replicas{0} && counted(role, now) && !paused(role))
         s.fleet.write_off_unavailable(now);
-    const bool missing = tolerant_ && workers.reported < ready;
+    const bool missing = restrains_ && workers.reported < ready;
     s.missing_since = missing ? std::optional{s.missing_since.value_or(now)} : std::nullopt;
     return grew && ordered;
 }
@@ -106,8 +105,9 @@ bool Guard::look(Role role, const WorkerCensus& workers, TimePoint now) {
 std::optional<Replicas> Guard::expected(Role role) const {
     const RoleFleet& replicas = fleet(role);
     const std::optional<Replicas> desired = replicas.desired();
-    if (!desired && always_ && replicas.ready() > roles_[role].ready) return replicas.ready();  // run unheard
-    if (always_) return desired;
+    if (!desired && restrains_ && replicas.ready() > roles_[role].ready)
+        return replicas.ready();  // run unheard
+    if (restrains_) return desired;
     if (replicas.inventory().expected || replicas.inventory().ready) return replicas.inventory().expected;
     // The reference rules wait while expected differs from ready.
     return desired ? std::optional{*desired - replicas.lost()} : std::nullopt;
@@ -115,7 +115,7 @@ std::optional<Replicas> Guard::expected(Role role) const {
 
 std::optional<Replicas> Guard::observed(Role role, TimePoint now) const {
     const RoleFleet& replicas = fleet(role);
-    if (!always_ || !has_role(mode_, role)) return std::nullopt;
+    if (!restrains_ || !has_role(mode_, role)) return std::nullopt;
     if (replicas.desired()) return replicas.desired();
     // Silence must not become a target of 0.
     if (replicas.ready() == Replicas{0} && !counted(role, now)) return std::nullopt;
@@ -144,7 +144,7 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
         r.since = since;
         return r;
     }
-    if (!always_) return r;
+    if (!restrains_) return r;
     const auto close = [&](Reason reason, TimePoint since, TimePoint deadline) {
         if (now >= deadline) return;  // a hold ends by itself
         r.closed = reason;
@@ -180,15 +180,14 @@ Restraint Guard::restraint(Role role, TimePoint now) const {
     if (const auto since = s.fleet.rolling_since(); since && !r.closed && now < *since + s.fleet.deadline())
         r.shrink_blocked = Reason::scaling_in_progress;
     const bool missing = s.missing_since && now - *s.missing_since < engine_silent_;
-    if (tolerant_ && (!connected_ || unlisted() || settling(now) || missing))
-        r.shrink_blocked = Reason::engines_missing;
+    if (!connected_ || unlisted() || settling(now) || missing) r.shrink_blocked = Reason::engines_missing;
     if (s.grown_at && s.changed_at <= s.grown_at && now < *s.grown_at + drain_time(s))
         r.load_growth_blocked = Reason::scaling_in_progress;
-    if (tolerant_ && settling(now)) {
+    if (settling(now)) {
         const Replicas size =
             s.fleet.ready() > Replicas{0} || inventory.ready ? s.fleet.ready() : s.fleet.last_size(now);
         r.growth_at_least = s.fleet.desired().value_or(size);
-    } else if (tolerant_ && !inventory.ready && s.ready == Replicas{0}) {
+    } else if (!inventory.ready && s.ready == Replicas{0}) {
         // All are silent, or have left at once, as when all are replaced: the fleet as it was last known.
         const Replicas known = std::max(s.fleet.last_size(now), s.workers.joined);
         if (known > Replicas{0}) r.minimum_at_least = s.fleet.desired().value_or(known);

@@ -1,5 +1,4 @@
-// Holds a role back while an earlier change of its count is not through (policy `scaling_guard: always`;
-// cases A14, A15).
+// Holds a role back while an earlier change of its count is not through (cases A14, A15).
 //
 // Each role's RoleFleet says which replicas are starting or draining. Until they have, or until their
 // deadline, growth is held and only replicas that have not started may be taken back. Lost replicas and
@@ -7,7 +6,7 @@
 // that. While the set of engines is not complete (after a start, a take-over, the end of a bus outage, or
 // when a ready worker does not report) nothing shrinks.
 //
-// Under `scaling_guard: reference` there is no restraint, and what is expected is what the inventory says.
+// Under preset dynamo there is no restraint, and what is expected is what the inventory says.
 #pragma once
 
 #include <optional>
@@ -44,12 +43,10 @@ struct RoleHistory {
     Replicas ready{};
     std::optional<TimePoint> grown_at;    // the ready count
     std::optional<TimePoint> changed_at;  // either way
-    std::int64_t lower_windows = 0;
     std::optional<TimePoint> lower_since;
     // When the ready count changed, or the survivors of a scale-down last had no room, and no ample room.
     std::optional<TimePoint> no_room_at;
     std::optional<TimePoint> not_ample_at;
-    RecentPeak needed;  // of the forecasts, with their margin
 };
 
 class Guard {
@@ -133,13 +130,14 @@ private:
         template <class Archive>
         void archive(Archive& a) {
             a(fleet, ready, missing_since, workers, limit, looked, grown_at, changed_at, paused_at,
-              lower_windows, lower_since, wants_growth, no_room_at, not_ample_at, needed);
+              Dropped<std::int64_t>{}, lower_since, wants_growth, no_room_at, not_ample_at,
+              Dropped<RecentPeak>{});
         }
     };
     [[nodiscard]] bool settling(TimePoint now) const { return now - settled_at_ < engine_silent_; }
     // The ready count is that of the engines heard so far, while more may be there.
     [[nodiscard]] bool ready_unknown(const Inventory& inventory, TimePoint now) const {
-        return tolerant_ && (!connected_ || unlisted() || settling(now)) && !inventory.ready;
+        return restrains_ && (!connected_ || unlisted() || settling(now)) && !inventory.ready;
     }
     [[nodiscard]] Seconds drain_time(const RoleState&) const;
     static void note(Cause&, std::optional<Reason>, TimePoint now);
@@ -149,10 +147,9 @@ private:
 
     Mode mode_;
     bool classic_;
-    bool always_;
+    bool restrains_;  // not under preset dynamo
     Seconds engine_silent_;
     Seconds averages_window_;
-    bool tolerant_;
     PerRole<bool> paused_;
     bool fleet_paused_ = false;
     Seconds startup_time_{};

@@ -19,9 +19,7 @@ void Guard::sync_open(TimePoint at) {
 void Guard::proposed(ProposalId proposal, const ScalingTarget& target, TimePoint now,
                      const PoolCounts& pools) {
     for (const Role role : all_roles) {
-        if (!target[role]) continue;
-        roles_[role].lower_windows = 0;
-        roles_[role].lower_since.reset();
+        if (target[role]) roles_[role].lower_since.reset();
     }
     // The oldest entry may be the published decision, so it stays.
     constexpr std::size_t max_unanswered = 256;
@@ -46,7 +44,7 @@ void Guard::refused(const DecisionRefused& r, TimePoint now) {
     sync_open(now);
     const bool waits = r.reason == Refusal::not_ready && !open_.empty() && open_.front().decision;
     if (waits) open_.front().asked_at = now;
-    if (waits || (r.reason == Refusal::unchanged && !always_)) return refusal_.reset();
+    if (waits || (r.reason == Refusal::unchanged && !restrains_)) return refusal_.reset();
     note(refusal_,
          r.reason == Refusal::store       ? Reason::store_unavailable
          : r.reason == Refusal::not_ready ? Reason::fleet_not_ready

@@ -35,8 +35,8 @@ void Guard::read_version_1(StateReader& in) {
         StartupMeter startup;
         in(s.ready, pending[role], before, since_before, published, since, inventory, unrest_since,
            s.missing_since, s.workers.reported, s.workers.joined, served, served_at, startup, s.looked,
-           s.grown_at, s.changed_at, s.paused_at, s.lower_windows, s.lower_since, s.wants_growth,
-           s.no_room_at, s.not_ample_at, s.needed);
+           s.grown_at, s.changed_at, s.paused_at, Dropped<std::int64_t>{}, s.lower_since, s.wants_growth,
+           s.no_room_at, s.not_ample_at, Dropped<RecentPeak>{});
         s.fleet.take(inventory.read, since);
         if (pending[role] || inventory.read.expected) published = pending[role];
         if (published) s.fleet.accept(*published, since);

@@ -11,15 +11,14 @@ bool has_queued_work(const ForwardPass& pass) {
 
 void RosterRule::take(std::span<const EngineObservation> reported, Replicas ready, TimePoint now,
                       Roster& roster) {
-    const bool strict = policy_.reconcile == Reconcile::strict;
     roster.engines.clear();
     roster.workers = roster.silent = roster.stuck = 0;
     std::ranges::fill(ranks_, 0);
     std::int64_t ranks_most = 0;
     for (const EngineObservation& e : reported) {
-        if (!strict && now - e.heard_at >= policy_.engine_silent) {
+        if (!strict_ && now - e.heard_at >= policy_.engine_silent) {
             ++roster.silent;
-        } else if (!strict && has_queued_work(e.pass) && now - e.advanced_at >= policy_.engine_stuck) {
+        } else if (!strict_ && has_queued_work(e.pass) && now - e.advanced_at >= policy_.engine_stuck) {
             ++roster.stuck;
         } else {
             roster.engines.push_back(&e);
@@ -31,7 +30,7 @@ void RosterRule::take(std::span<const EngineObservation> reported, Replicas read
     }
     // All workers have the same number of ranks exactly if none has fewer than the largest number.
     roster.mismatch =
-        strict && (roster.workers != ready.count() || std::ssize(reported) != roster.workers * ranks_most);
+        strict_ && (roster.workers != ready.count() || std::ssize(reported) != roster.workers * ranks_most);
 }
 
 }  // namespace dynaplan::plan

@@ -1,4 +1,5 @@
-// Which of the engines that reported take part in a decision (policy `reconcile`).
+// Which of the engines that reported take part in a decision. Preset dynamo is strict, and the default preset
+// is tolerant.
 //
 // strict:   the reference. Workers that report must be exactly the ready ones, with the same number of ranks
 // each; else
@@ -12,7 +13,7 @@
 #include <span>
 #include <vector>
 
-#include "core/policy.hpp"
+#include "core/config.hpp"
 #include "core/tick.hpp"
 
 namespace dynaplan::plan {
@@ -29,11 +30,13 @@ struct Roster {
 
 class RosterRule {
 public:
-    explicit RosterRule(const Policy& policy) : policy_{policy} {}
+    explicit RosterRule(const PlannerConfig& config)
+        : strict_{config.follows_dynamo()}, policy_{config.policy} {}
     // Fills `roster`, reusing its room. O(engines).
     void take(std::span<const EngineObservation> reported, Replicas ready, TimePoint now, Roster& roster);
 
 private:
+    bool strict_;
     Policy policy_;
     std::vector<std::int64_t> ranks_;  // by worker index
 };

@@ -250,8 +250,7 @@ void limit_fleet(Plans& plans, const PlannerConfig& config, Division division) {
                          static_cast<double>(plans.decode.gpus.value_or(Gpus{1}).count())},
                         config.max_gpu_budget < 0 ? std::numeric_limits<double>::infinity()
                                                   : static_cast<double>(budget.count())};
-    const bool sized =
-        plans.prefill.gpus && plans.decode.gpus && config.policy.scaling_guard == ScalingGuard::always;
+    const bool sized = plans.prefill.gpus && plans.decode.gpus && !config.follows_dynamo();
     if (sized && division == Division::pending) {
         divide(plans, gpus, config, {});
         // Close to the lower bound, a swap has to be one decision.

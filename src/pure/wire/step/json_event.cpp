@@ -153,10 +153,6 @@ void json_fields(auto& field, Is<InventoryRead> auto& e) {
     field("terminating_gpus", e.terminating_gpus, FieldRule::if_set);
 }
 
-void json_fields(auto& field, Is<LengthBuckets> auto& b) {
-    histogram_fields(field, "up_to", b.up_to, "requests", b.requests);
-}
-
 void json_fields(auto& field, Is<LatencyHistogram> auto& h) {
     histogram_fields(field, "up_to_ms", h.up_to_ms, "counts", h.counts);
     field("sum_ms", h.sum_ms, FieldRule::required);
@@ -194,16 +190,15 @@ void json_fields(FieldReader& field, TrafficObserved& e) {
     const bool has_isl = field("isl", t.isl);
     const bool has_osl = field("osl", t.osl);
     traffic_details(field, t, idle);
+    // Recorded steps can have these histograms, which no policy uses.
+    field.take("isl_buckets");
+    field.take("osl_buckets");
     e = {t.duration, Reading<Traffic>::unknown(), has_isl && has_osl ? 0.0 : t.num_req};
     if (!idle && counted && has_isl && has_osl) {
         if (!has_window) field.fail("window_s", "is required when num_req, isl and osl are set");
-        field("isl_buckets", t.isl_buckets);
-        field("osl_buckets", t.osl_buckets);
         e.traffic = Reading<Traffic>::known(std::move(t));
         return;
     }
-    field.take("isl_buckets");
-    field.take("osl_buckets");
     if (idle && t.num_req > 0.0) field.fail("idle", "must not be true when num_req is above 0");
     if (idle || (counted && t.num_req == 0.0 && !has_isl && !has_osl)) e.traffic = Reading<Traffic>::idle();
 }
@@ -220,8 +215,6 @@ void json_fields(FieldWriter& field, const TrafficObserved& e) {
     field("isl", t.isl);
     field("osl", t.osl);
     traffic_details(field, t, idle);
-    field("isl_buckets", t.isl_buckets, FieldRule::if_set);
-    field("osl_buckets", t.osl_buckets, FieldRule::if_set);
 }
 
 void json_fields(auto& field, Is<DecisionOutcome> auto& e) {

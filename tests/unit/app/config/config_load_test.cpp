@@ -398,10 +398,10 @@ TEST_CASE("configuration: warnings for seconds, for what has no effect, and for 
     CHECK(any_has(warmed(R"("t.csv", "optimization_target": "latency")"),
                   "load_predictor_warmup_trace: has no effect with optimization_target latency"));
     CHECK(!any_has(warmed(R"("t.csv")"), "load_predictor_warmup_trace"));
-    CHECK(any_has(load(R"({"policy": {"load_step": "one"}})").warnings,
-                  "policy.load_step: selects the classic policy"));
-    CHECK(any_has(warmed(R"("t.csv", "policy": {"algorithm": "classic"})"),
-                  "load_predictor_warmup_trace: has no effect while enable_throughput_scaling is off"));
+    CHECK(any_has(
+        warmed(R"("t.csv", "preset": "dynamo", "optimization_target": "sla", "enable_load_scaling": true,)"
+               R"( "enable_throughput_scaling": false)"),
+        "load_predictor_warmup_trace: has no effect while enable_throughput_scaling is off"));
     CHECK(!any_has(warmed(R"("t.csv", "enable_throughput_scaling": true)"), "load_predictor_warmup_trace"));
     CHECK(!any_has(warmed("null"), "load_predictor_warmup_trace"));
     const auto quiet = load(R"({"ttft": 500, "itl": 8, "mode": "decode", "decode_engine_num_gpu": 1})");

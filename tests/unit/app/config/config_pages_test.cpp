@@ -11,7 +11,6 @@
 #include "app/config/config_table.hpp"
 #include "config_reference.hpp"
 #include "config_test_files.hpp"
-#include "core/algorithm_choice.hpp"
 #include "support/paths.hpp"
 
 namespace config_pages_test {
@@ -142,7 +141,7 @@ TEST_CASE("pages: no annotation needs a reload") {
         CHECK_FALSE_MESSAGE(std::regex_search(row.help, reload), row.name);
 }
 
-TEST_CASE("pages: the settings of the vLLM guide come first, and the classic switches last") {
+TEST_CASE("pages: the settings of the vLLM guide come first") {
     const std::string page = config_reference();
     const auto row_of = [&page](const std::string& name) { return page.find("\n| `" + name + "`"); };
     for (const char* name :
@@ -151,14 +150,6 @@ TEST_CASE("pages: the settings of the vLLM guide come first, and the classic swi
           "kubernetes.pod_deletion_cost"}) {
         CAPTURE(name);
         CHECK(row_of(name) < page.find("\n## Scaling and forecasts"));
-    }
-    const auto classic = page.find("## Rule switches of the classic policy");
-    for (const Field& field : planner_fields()) {
-        if (field.section != "policy" || field.name == "algorithm") continue;
-        PlannerConfig changed;
-        field.set(changed, field.get(config_of(Preset::dynamo)));
-        CAPTURE(field.path());
-        CHECK((row_of(field.path()) > classic) == !uses_pipeline(changed));
     }
 }
 

@@ -37,12 +37,37 @@ TEST_CASE("policy: each setting of the table is reported under the classic polic
             }
             return lines;
         };
-        const std::string message = kind == UnderClassic::warned
-                                        ? std::string{warning} + ", which policy.load_step selects"
-                                        : "needs the default policy; remove it, or remove policy.load_step";
-        CHECK(any_has(said(R"(, "policy.load_step": "one")"), row.path() + ": " + message));
+        const std::string message =
+            kind == UnderClassic::warned
+                ? std::string{warning} + ", which optimization_target selects"
+                : "needs the default policy; remove it, or remove optimization_target";
+        CHECK(any_has(said(R"(, "optimization_target": "latency")"), row.path() + ": " + message));
         CHECK_FALSE(any_has(said(""), "classic"));
     }
+}
+
+TEST_CASE("policy: a removed switch is an error with its place, whatever its value and the preset") {
+    const std::string message =
+        "has been removed; delete it, and choose the rules with preset and optimization_target";
+    CHECK(load(R"({"policy": {"load_step": "queue"}})").problems ==
+          std::vector<std::string>{"--config:1: policy.load_step: " + message});
+    CHECK(any_has(load(R"({"preset": "dynamo", "policy.reconcile": "strict"})").problems,
+                  "policy.reconcile: " + message));
+}
+
+TEST_CASE("policy: values that need the rules of release 0.1.0 are errors") {
+    CHECK(load(R"({"policy.algorithm": "classic"})").problems ==
+          std::vector<std::string>{
+              "--config:1: policy.algorithm: classic has been removed for optimization_target sla; delete "
+              "it to use the default policy, or set preset: dynamo"});
+    CHECK(load(R"({"optimization_target": "latency", "policy.algorithm": "classic"})").ok());
+    CHECK(load(R"({"preset": "dynamo", "optimization_target": "sla", "policy.algorithm": "classic"})").ok());
+    CHECK(
+        any_has(load(R"({"preset": "dynamo", "optimization_target": "sla", "itl_percentile": 95})").problems,
+                "--config:1: itl_percentile: needs the default policy; remove it, or remove preset: dynamo"));
+    CHECK(load(R"({"ttft_percentile": 95, "itl_percentile": 95})").ok());
+    CHECK(any_has(load(R"({"optimization_target": "latency", "ttft_percentile": 95})").warnings,
+                  "ttft_percentile: has no effect unless optimization_target is sla"));
 }
 
 TEST_CASE("policy: a setting that is turned off needs no policy") {

@@ -82,7 +82,7 @@ TEST_CASE("pools: each mistake is one problem with its line and remedy") {
                        "2: pools: the minimums need 9 GPUs, and max_gpu_budget is 8; lower");
     check_pool_problem("- {name: a, gpus: 1, max_replicas: 1}\n- {name: b, gpus: 8}\nmin_endpoint: 3\n",
                        "2: pools: the minimums need 17 GPUs");
-    check_pool_problem("- {name: a}\npolicy: {algorithm: classic}\n",
+    check_pool_problem("- {name: a}\noptimization_target: latency\n",
                        "2: pools: needs the default policy; remove");
     check_pool_problem("- {name: a, component: w}\n- {name: b, component: w}\n",
                        "4: pools.b.component: w already belongs to pool a; give each pool its own component");

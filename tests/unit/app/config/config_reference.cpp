@@ -114,8 +114,8 @@ const std::vector<SharedRow>& shared_rows() {
         {{"prefill_max_endpoint", "decode_max_endpoint"},
          "Overrides max_endpoint for one role. Not allowed in mode agg."},
         {{"ttft_percentile", "itl_percentile"},
-         "The percentile that must meet the target. null: slo_attainment, or the mean under the classic "
-         "policy."},
+         "The percentile that must meet the target. null: slo_attainment. Not allowed under preset dynamo, "
+         "which meets the mean."},
         {{"pause_prefill", "pause_decode"}, "Pause all scaling of that role. Metrics are still collected."},
         {{"bus.username", "bus.password", "bus.token", "bus.nkey", "bus.credentials_file"},
          "NATS login. The first that is set applies. Without any, the username and password are `user`."},
@@ -266,7 +266,6 @@ std::string later_table() {
 std::string config_reference() {
     std::vector<Row> rows = all_rows();
     std::erase_if(rows, [](const Row& row) { return row.later != nullptr; });
-    const std::string classic = take_table(rows, changed_classic_switches(config_of(Preset::dynamo)));
     const std::string dynamo = take_table(
         rows,
         {"preset", "optimization_target", "prefill_scale_up_queue_tokens", "prefill_scale_down_queue_tokens",
@@ -323,7 +322,6 @@ std::string config_reference() {
     chapter("Annotations", annotation_table());
     chapter("Fields of Dynamo's planner", dynamo);
     chapter("Settings that need the default policy", default_policy_table());
-    chapter("Rule switches of the classic policy", classic);
     chapter("Unsupported fields", later_table());
     out.pop_back();
     return out;

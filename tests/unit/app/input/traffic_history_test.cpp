@@ -130,8 +130,6 @@ TEST_CASE("traffic history: shards in any order are one trace, plain and compres
     CHECK(counts(history) == Counts{18, 0, 18});
     CHECK(history->traffic.windows[0].isl == 1000.0);
     CHECK(history->traffic.windows[2].osl == 50.0);
-    CHECK(history->isl.requests() == 36);
-    CHECK(history->isl.buckets().requests == Counts{0, 18, 0, 18});
     CHECK(bare(history->remarks(), folder) == Lines{"c.jsonl: is empty"});
     CHECK(bare({history->summary()}, folder) ==
           Lines{"3 windows of 180 s, 36 requests, from a.jsonl and 2 more files (Mooncake JSONL)"});
@@ -196,9 +194,6 @@ TEST_CASE("traffic history: a table of means has no distribution of lengths") {
     folder.put("means.csv", "time,requests,isl,osl\n0,180,1000,100\n180,2,2000,200\n");
     const auto means = folder.read("means.csv");
     CHECK(counts(means) == Counts{180, 2});
-    CHECK(means->isl.requests() == 0);
-    folder.put("single.csv", "time,requests,isl,osl\n0,1,1000,100\n7,1,2000,200\n");
-    CHECK(folder.read("single.csv")->isl.requests() == 2);
 }
 
 TEST_CASE("warm-up: the preset says what becomes of gaps, of the end, and of a trace that is not there") {

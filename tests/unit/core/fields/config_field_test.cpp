@@ -76,16 +76,12 @@ TEST_CASE("fields: a row writes its own member and no other") {
 
 TEST_CASE("fields: the policy has every field of the design under its name") {
     const std::vector<std::string> expected{
-        "algorithm",         "fpm_sampling",      "regression_scope", "averages",
-        "averages_window_s", "regression_fit",    "retirement",       "warmup_outlier",
-        "model_error_max",   "axis_bounds",       "reconcile",        "engine_silent_s",
-        "engine_stuck_s",    "partial_knowledge", "scaling_guard",    "guard_deadline_s",
-        "scale_down_check",  "unreachable_sla",   "trigger",          "reaction_min_interval_s",
-        "load_step",         "decision_step_max", "traffic_unknown",  "traffic_idle",
-        "idle_windows",      "profile_use",       "forecast_bound",   "demand",
-        "forecast_horizon",  "forecast_study",    "kalman_warmup",    "warmup_trace",
-        "hit_rate",          "arima_search",      "last_clamp",       "budget_clamp",
-        "infeasible_budget", "scale_to_zero",     "equal_decision",   "estimate_floor"};
+        "algorithm",         "averages_window_s", "warmup_outlier",
+        "model_error_max",   "engine_silent_s",   "engine_stuck_s",
+        "guard_deadline_s",  "trigger",           "reaction_min_interval_s",
+        "decision_step_max", "idle_windows",      "forecast_study",
+        "kalman_warmup",     "warmup_trace",      "arima_search",
+        "scale_to_zero",     "equal_decision"};
     std::vector<std::string> found;
     for (const Field& f : planner_fields()) {
         if (f.section == "policy") found.emplace_back(f.name);

@@ -15,7 +15,6 @@ namespace {
 struct Tick {
     PlannerConfig config;
     LoadProposal load;
-    ThroughputProposal throughput;
     PerRole<RoleFacts> roles;
     PerRole<Restraint> restraint;
     Budget budget;
@@ -24,6 +23,7 @@ struct Tick {
 
     explicit Tick(std::int64_t ready) {
         config.mode = Mode::decode;
+        config.optimization_target = OptimizationTarget::latency;
         roles.decode.ready = Replicas{ready};
         budget.each = {Gpus{1}, Gpus{1}};
         budget.minimum = {Replicas{1}, Replicas{1}};
@@ -31,7 +31,6 @@ struct Tick {
     }
     ClampResult apply() {
         in.load = &load;
-        in.throughput = &throughput;
         in.roles = &roles;
         in.restraint = &restraint;
         in.budget = &budget;
@@ -69,18 +68,14 @@ TEST_SUITE("unit") {
         CHECK(t.stages() == std::vector{ClampStage::step, ClampStage::budget});
     }
 
-    TEST_CASE("final clamp: the floor is capped by the step, the minimum is not") {
+    TEST_CASE("final clamp: the minimum is not capped by the step") {
         Tick t{3};
-        t.roles.decode.floor = Replicas{30};
-        t.roles.decode.floor_known = true;
-        CHECK(t.apply().target->decode == n(11));
-        CHECK(t.stages() == std::vector{ClampStage::floor, ClampStage::step});
         t.roles.decode.minimum = Replicas{20};
         CHECK(t.apply().target->decode == n(20));
         CHECK(t.stages() == std::vector{ClampStage::minimum});
     }
 
-    TEST_CASE("final clamp: a closed guard holds a step of load scaling, the floor and the minimum pass") {
+    TEST_CASE("final clamp: a closed guard holds a step of load scaling, the minimum passes") {
         Tick t{3};
         t.roles.decode.expected = n(4);
         t.restraint.decode.closed = Reason::scaling_in_progress;
@@ -101,24 +96,8 @@ TEST_SUITE("unit") {
         CHECK_FALSE(t.apply().target.has_value());
     }
 
-    TEST_CASE("final clamp: the third window in a row that asks for less takes back what is pending") {
-        Tick t{1};
-        t.roles.decode.expected = n(4);
-        t.restraint.decode.closed = Reason::scaling_in_progress;
-        t.in.throughput_tick = true;
-        t.in.window_idle = true;
-        t.restraint.decode.lower_windows = 1;
-        CHECK_FALSE(t.apply().target.has_value());
-        t.restraint.decode.lower_windows = 2;
-        const ClampResult r = t.apply();
-        REQUIRE(r.target.has_value());
-        CHECK(r.target->decode == n(1));
-        CHECK(r.cancels);
-    }
-
     TEST_CASE("final clamp: taking back never goes below what serves") {
         Tick t{3};
-        t.config.enable_throughput_scaling = false;
         t.roles.decode.expected = n(6);
         t.restraint.decode.closed = Reason::scaling_in_progress;
         t.restraint.decode.lower_since = at_seconds(800.0);
@@ -126,6 +105,7 @@ TEST_SUITE("unit") {
         const ClampResult r = t.apply();
         REQUIRE(r.target.has_value());
         CHECK(r.target->decode == n(3));
+        CHECK(r.cancels);
         t.restraint.decode.lower_since = at_seconds(821.0);
         CHECK_FALSE(t.apply().target.has_value());
     }
@@ -137,26 +117,6 @@ TEST_SUITE("unit") {
         const ClampResult r = t.apply();
         CHECK_FALSE(r.target.has_value());
         CHECK(r.held.decode == Reason::engines_missing);
-    }
-
-    TEST_CASE(
-        "final clamp: nothing shrinks below what a recent forecast needed, unless traffic has stopped") {
-        Tick t{6};
-        t.config.enable_load_scaling = false;
-        t.in.throughput_tick = true;
-        t.throughput.decided = true;
-        t.throughput.replicas.decode = n(2);
-        t.throughput.with_margin.decode = n(3);
-        CHECK(t.apply().target->decode == n(3));
-        t.restraint.decode.shrink_at_least = n(5);
-        CHECK(t.apply().target->decode == n(5));
-        CHECK(t.stages() == std::vector{ClampStage::guard});
-        t.restraint.decode.shrink_at_least = n(7);  // no reason to grow either
-        const ClampResult held = t.apply();
-        CHECK_FALSE(held.target.has_value());
-        CHECK(held.held.decode == Reason::scale_down_capped_by_throughput);
-        t.in.idle = true;
-        CHECK(t.apply().target->decode == n(2));
     }
 
     TEST_CASE("final clamp: load that has not shown its room shrinks nothing") {
@@ -184,8 +144,7 @@ TEST_SUITE("unit") {
         t.budget.limit = Gpus{8};
         t.restraint.prefill.closed = Reason::paused;
         t.restraint.prefill.frozen = true;
-        t.throughput.decided = t.throughput.live = true;
-        t.throughput.replicas = t.throughput.with_margin = {n(2), n(6)};
+        t.load.value = {n(2), n(6)};
         CHECK_FALSE(t.apply().target.has_value());
         t.restraint.prefill = {};
         const ClampResult free = t.apply();
@@ -206,9 +165,7 @@ TEST_SUITE("unit") {
     TEST_CASE("final clamp: zero needs a minimum of 0 and traffic known to be idle") {
         Tick t{1};
         t.roles.decode.minimum = Replicas{0};
-        t.throughput.decided = true;
-        t.throughput.replicas.decode = n(0);
-        t.in.throughput_tick = true;
+        t.load.value.decode = n(0);
         CHECK_FALSE(t.apply().target.has_value());
         t.in.idle = true;
         CHECK(t.apply().target->decode == n(0));

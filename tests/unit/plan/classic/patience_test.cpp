@@ -14,11 +14,10 @@ struct PatientRole {
         guard.fleet(Role::decode).take({Role::decode, count, count, false}, at_seconds(at));
         guard.look(Role::decode, {count, count, Replicas{0}}, at_seconds(at));
     }
-    void tick(std::optional<Room> room, std::optional<Replicas> needed, double at) {
+    void tick(std::optional<Room> room, double at) {
         TickResult result;
         result.room.decode = room;
-        result.needed_with_margin.decode = needed;
-        remember_tick(Role::decode, guard, config, {at_seconds(at)}, result);
+        remember_tick(Role::decode, guard, {at_seconds(at)}, result);
     }
     [[nodiscard]] Restraint restraint(double at) const {
         TickInput in;
@@ -35,14 +34,14 @@ struct PatientRole {
 
 TEST_CASE("patience: load shrinks after ten minutes of room, or after a minute of ample room") {
     PatientRole role{3};
-    role.tick(Room::none, {}, 55.0);
-    role.tick(Room::enough, {}, 60.0);
+    role.tick(Room::none, 55.0);
+    role.tick(Room::enough, 60.0);
     CHECK(role.held(65.0));
-    role.tick(Room::ample, {}, 65.0);
+    role.tick(Room::ample, 65.0);
     CHECK(role.held(119.0));
     CHECK_FALSE(role.held(120.0));  // ample since 60 s
-    role.tick(Room::none, {}, 120.0);
-    role.tick(Room::enough, {}, 700.0);
+    role.tick(Room::none, 120.0);
+    role.tick(Room::enough, 700.0);
     CHECK(role.held(719.0));
     CHECK_FALSE(role.held(720.0));  // room for ten minutes
     role.look(2, 2000.0);
@@ -55,22 +54,8 @@ TEST_CASE("patience: load shrinks after ten minutes of room, or after a minute o
 
 TEST_CASE("patience: a planner that has seen nothing against it may shrink at once") {
     PatientRole role{3};
-    role.tick(Room::ample, {}, 50.0);
+    role.tick(Room::ample, 50.0);
     CHECK_FALSE(role.held(55.0));
-}
-
-TEST_CASE("patience: nothing shrinks below the largest need of the last ten minutes") {
-    PatientRole role{5};
-    const auto least = [&](double at) { return role.restraint(at).shrink_at_least; };
-    CHECK_FALSE(least(60.0).has_value());
-    role.tick({}, Replicas{4}, 180.0);
-    role.tick({}, Replicas{2}, 360.0);
-    role.tick({}, Replicas{3}, 540.0);
-    CHECK(least(541.0) == Replicas{4});
-    CHECK(least(780.0) == Replicas{4});
-    CHECK(least(781.0) == Replicas{3});  // the 2 before it was forgotten when 3 came
-    CHECK(least(1140.0) == Replicas{3});
-    CHECK_FALSE(least(1141.0).has_value());
 }
 
 }  // namespace

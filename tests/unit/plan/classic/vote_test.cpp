@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include "model/role_model.hpp"
+
 namespace vote_test {
 
 using namespace dynaplan;
@@ -14,8 +16,11 @@ namespace {
 // Decode engines whose passes take 10 ms + 1e-4 ms x KV, whatever the number of requests.
 class Fleet {
 public:
-    explicit Fleet(std::vector<std::int64_t> kv, PlannerConfig c = config()) : config_{std::move(c)} {
+    explicit Fleet(std::vector<std::int64_t> kv,
+                   PlannerConfig c = config(Preset::dynamo, OptimizationTarget::sla))
+        : config_{std::move(c)} {
         settings_.model.kind = model::ModelKind::decode;
+        settings_.warmup_outlier = 0.0;
         models_.emplace(settings_);
         for (std::uint32_t i = 0; i < kv.size(); ++i) {
             for (const std::int64_t x : {50'000, 100'000, 150'000, 200'000, 250'000, 300'000}) observe(i, x);
@@ -32,20 +37,23 @@ public:
         who_.ready = who_.base = Replicas{roster_.workers};
         who_.minimum = Replicas{1};
         who_.roster = &roster_;
-        who_.input.models = &*models_;
+        who_.input.model = &models_->fleet();
         who_.input.capabilities = &capabilities_;
-        who_.input.now = at_seconds(1.0);
     }
     Fleet(const Fleet&) = delete;
     Fleet& operator=(const Fleet&) = delete;
 
-    static PlannerConfig config() {
-        PlannerConfig c;
+    static PlannerConfig config(Preset preset, OptimizationTarget target) {
+        PlannerConfig c = config_of(preset);
+        c.optimization_target = target;
         c.mode = Mode::decode;
         c.itl = Millis{40.0};
         return c;
     }
-    [[nodiscard]] Vote vote() const { return Voting{config_}.sla(decode_itl, who_); }
+    [[nodiscard]] Vote vote() const {
+        return config_.easy() ? Voting{config_}.easy(who_) : Voting{config_}.sla(decode_itl, who_);
+    }
+    void queue(std::int64_t kv) { engines_.front().pass.queued.sum_decode_kv_tokens = kv; }
     Electorate& who() { return who_; }
     Capabilities& capabilities() { return capabilities_; }
 
@@ -58,7 +66,7 @@ private:
         return p;
     }
     void observe(std::uint32_t engine, std::int64_t kv) {
-        models_->observe(static_cast<EngineIndex>(engine), pass(kv), at_seconds(1.0));
+        models_->observe(static_cast<EngineIndex>(engine), pass(kv));
     }
 
     PlannerConfig config_;
@@ -91,36 +99,26 @@ TEST_SUITE("unit") {
         CHECK(fleet.vote().desired == Replicas{6});
     }
 
-    TEST_CASE("vote: shrinking needs survivors that stay below the threshold") {
-        CHECK(Fleet{{40'000, 40'000}}.vote().reason == Reason::scale_down);  // one at 18 ms, settling at 23
-        // One would be at 30 ms at first; but with passes twice as long as an empty one now, twice the token
-        // rate is more than any batch reaches.
-        CHECK(Fleet{{100'000, 100'000}}.vote().reason == Reason::scale_down_refused_consolidation);
-        CHECK(Fleet{{120'000, 120'000}}.vote().reason ==
-              Reason::scale_down_refused_consolidation);  // one at 34 ms
-        PlannerConfig c = Fleet::config();
-        c.policy.scale_down_check = ScaleDownCheck::threshold;
-        CHECK(Fleet{{120'000, 120'000}, c}.vote().desired == Replicas{1});
+    TEST_CASE("vote: all below the threshold shrinks, whatever the survivors would carry") {
+        CHECK(Fleet{{120'000, 120'000}}.vote().desired == Replicas{1});
     }
 
-    TEST_CASE("vote: shrinking needs survivors that have the KV room") {
-        Fleet fleet{{40'000, 40'000}};
-        fleet.capabilities().max_kv_tokens = 80'000;
-        CHECK(fleet.vote().reason == Reason::scale_down_refused_consolidation);
-        fleet.capabilities().max_kv_tokens = 80'001;
-        CHECK(fleet.vote().reason == Reason::scale_down);
-    }
-
-    TEST_CASE("vote: the survivors have no room, room, or ample room; without the check nobody asks") {
-        Fleet fleet{{40'000, 40'000}};
+    TEST_CASE("vote: at a threshold target, the survivors have no room, room, or ample room") {
+        Fleet fleet{{50'000, 50'000}, Fleet::config(Preset::dynaplan, OptimizationTarget::throughput)};
+        fleet.capabilities().max_kv_tokens = 125'000;
         CHECK(fleet.vote().room == Room::ample);
-        fleet.capabilities().max_kv_tokens = 100'000;  // 80,000 fit, a quarter more does not
+        fleet.capabilities().max_kv_tokens = 100'000;  // 100,000 fit, a quarter more does not
         CHECK(fleet.vote().room == Room::enough);
-        fleet.capabilities().max_kv_tokens = 80'000;
+        fleet.capabilities().max_kv_tokens = 99'000;
         CHECK(fleet.vote().room == Room::none);
-        PlannerConfig c = Fleet::config();
-        c.policy.scale_down_check = ScaleDownCheck::threshold;
-        CHECK_FALSE(Fleet{{40'000, 40'000}, c}.vote().room.has_value());
+        CHECK(fleet.vote().reason == Reason::scale_down_refused_consolidation);
+    }
+
+    TEST_CASE("vote: preset dynamo does not ask what the survivors would carry") {
+        Fleet fleet{{50'000, 50'000}, Fleet::config(Preset::dynamo, OptimizationTarget::throughput)};
+        fleet.capabilities().max_kv_tokens = 99'000;
+        CHECK(fleet.vote().reason == Reason::scale_down);
+        CHECK_FALSE(fleet.vote().room.has_value());
     }
 
     TEST_CASE("vote: one replica never shrinks, and none below the minimum") {
@@ -134,25 +132,23 @@ TEST_SUITE("unit") {
         CHECK(Fleet{{}}.vote().reason == Reason::insufficient_data);
         Fleet fleet{{310'000}};
         fleet.who().ready = Replicas{0};
-        CHECK_FALSE(fleet.vote().known());
+        CHECK(fleet.vote().reason == Reason::insufficient_data);
     }
 
-    TEST_CASE("vote: what an empty engine misses too is no reason to grow, what load adds is") {
-        PlannerConfig c = Fleet::config();
-        c.itl = Millis{8.0};                                  // an empty engine takes 10
-        const Vote hold = Fleet{{50'000, 50'000}, c}.vote();  // 15 ms: load adds less than a target
-        CHECK(hold.reason == Reason::sla_unreachable);
-        REQUIRE(hold.best_reachable.has_value());
-        CHECK(hold.best_reachable->count() == doctest::Approx(10.1).epsilon(0.01));
-        CHECK(Fleet{{150'000, 150'000}, c}.vote().reason == Reason::scale_up);
-        c.policy.unreachable_sla = UnreachableSla::reference;
+    TEST_CASE("vote: a target that an empty engine misses too is a reason to grow") {
+        PlannerConfig c = Fleet::config(Preset::dynamo, OptimizationTarget::sla);
+        c.itl = Millis{8.0};  // an empty engine takes 10
         CHECK(Fleet{{50'000, 50'000}, c}.vote().reason == Reason::scale_up);
     }
 
-    TEST_CASE("vote: without a queue a step of the queue policy is one") {
-        Fleet fleet{{310'000, 310'000}};
-        fleet.capabilities().max_kv_tokens = 400'000;
-        CHECK(fleet.vote().desired == Replicas{3});
+    TEST_CASE("vote: a threshold target grows by what the queue fills, and by one under preset dynamo") {
+        for (const Preset preset : {Preset::dynaplan, Preset::dynamo}) {
+            Fleet fleet{{310'000, 310'000}, Fleet::config(preset, OptimizationTarget::latency)};
+            fleet.capabilities().max_kv_tokens = 400'000;
+            CHECK(fleet.vote().desired == Replicas{3});
+            fleet.queue(1'000'000);
+            CHECK(fleet.vote().desired == Replicas{preset == Preset::dynamo ? 3 : 5});
+        }
     }
 }
 

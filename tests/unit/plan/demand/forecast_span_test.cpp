@@ -19,7 +19,7 @@ TEST_CASE("forecast span: an interval and a start-up time, in whole windows and 
     PlannerConfig c;
     c.throughput_adjustment_interval = interval;
     CHECK(forecast_span(c, Seconds{300.0}) == Seconds{540.0});
-    c.policy.forecast_horizon = ForecastHorizon::next_window;
+    c.preset = Preset::dynamo;
     CHECK(forecast_span(c, Seconds{300.0}) == interval);
 }
 

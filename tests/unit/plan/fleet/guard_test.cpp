@@ -67,7 +67,7 @@ TEST_SUITE("unit") {
 
     TEST_CASE("guard: half an hour while nothing is measured, then three start-ups, at least ten minutes") {
         PlannerConfig c = config();
-        c.policy.algorithm = Algorithm::classic;
+        c.optimization_target = OptimizationTarget::latency;
         Guard g = settled(1, c);
         publish(g, 0, 2, 60.0);
         acknowledge(g, 0, 60.0);
@@ -272,10 +272,9 @@ TEST_SUITE("unit") {
         CHECK(g.expected(Role::decode) == Replicas{5});
     }
 
-    TEST_CASE("guard: under scaling_guard reference there is no restraint, expected is the inventory's") {
+    TEST_CASE("guard: under preset dynamo there is no restraint, expected is the inventory's") {
         PlannerConfig c = config();
-        c.policy.scaling_guard = ScalingGuard::reference;
-        c.policy.reconcile = Reconcile::strict;
+        c.preset = Preset::dynamo;
         Guard g = settled(3, c);
         publish(g, 0, 4, 60.0);
         look(g, Replicas{3}, 3, at_rest(3), at_seconds(61.0));
@@ -283,9 +282,9 @@ TEST_SUITE("unit") {
         CHECK(g.expected(Role::decode) == Replicas{3});
     }
 
-    TEST_CASE("guard: under scaling_guard reference an inventory without an expected count expects nothing") {
+    TEST_CASE("guard: under preset dynamo an inventory without an expected count expects nothing") {
         PlannerConfig c = config();
-        c.policy.scaling_guard = ScalingGuard::reference;
+        c.preset = Preset::dynamo;
         Guard g = settled(3, c);
         publish(g, 0, 4, 60.0);
         look(g, Replicas{3}, 3, {Replicas{3}, std::nullopt, false}, at_seconds(61.0));

@@ -22,11 +22,9 @@ EngineObservation engine(std::uint32_t index, std::uint32_t worker, double heard
     return e;
 }
 
-Roster take(Reconcile reconcile, const std::vector<EngineObservation>& engines, std::int64_t ready,
+Roster take(Preset preset, const std::vector<EngineObservation>& engines, std::int64_t ready,
             double now = 100.0) {
-    Policy policy;
-    policy.reconcile = reconcile;
-    RosterRule rule{policy};
+    RosterRule rule{config_of(preset)};
     Roster roster;
     rule.take(engines, Replicas{ready}, at_seconds(now), roster);
     return roster;
@@ -38,18 +36,18 @@ TEST_SUITE("unit") {
     TEST_CASE("roster, strict: distinct workers must be the ready ones, each with as many ranks") {
         const std::vector<EngineObservation> two_by_two{engine(0, 0, 99, 99), engine(1, 0, 99, 99),
                                                         engine(2, 1, 99, 99), engine(3, 1, 99, 99)};
-        CHECK_FALSE(take(Reconcile::strict, two_by_two, 2).mismatch);
-        CHECK(take(Reconcile::strict, two_by_two, 3).mismatch);
-        CHECK(take(Reconcile::strict, two_by_two, 4).mismatch);
+        CHECK_FALSE(take(Preset::dynamo, two_by_two, 2).mismatch);
+        CHECK(take(Preset::dynamo, two_by_two, 3).mismatch);
+        CHECK(take(Preset::dynamo, two_by_two, 4).mismatch);
         const std::vector<EngineObservation> uneven{engine(0, 0, 99, 99), engine(1, 0, 99, 99),
                                                     engine(2, 1, 99, 99)};
-        CHECK(take(Reconcile::strict, uneven, 2).mismatch);
-        CHECK(take(Reconcile::strict, {}, 1).mismatch);
+        CHECK(take(Preset::dynamo, uneven, 2).mismatch);
+        CHECK(take(Preset::dynamo, {}, 1).mismatch);
     }
 
     TEST_CASE("roster, tolerant: an engine is heard until it is exactly engine_silent old") {
-        CHECK(take(Reconcile::tolerant, {engine(0, 0, 90.5, 90.5)}, 1).engines.size() == 1);
-        const Roster silent = take(Reconcile::tolerant, {engine(0, 0, 90, 90), engine(1, 1, 99, 99)}, 5);
+        CHECK(take(Preset::dynaplan, {engine(0, 0, 90.5, 90.5)}, 1).engines.size() == 1);
+        const Roster silent = take(Preset::dynaplan, {engine(0, 0, 90, 90), engine(1, 1, 99, 99)}, 5);
         CHECK(silent.engines.size() == 1);
         CHECK(silent.silent == 1);
         CHECK(silent.workers == 1);
@@ -57,13 +55,13 @@ TEST_SUITE("unit") {
     }
 
     TEST_CASE("roster, tolerant: stuck needs queued work and engine_stuck without a pass") {
-        CHECK(take(Reconcile::tolerant, {engine(0, 0, 99, 40, 1)}, 1).stuck == 1);
-        CHECK(take(Reconcile::tolerant, {engine(0, 0, 99, 40.5, 1)}, 1).stuck == 0);
-        CHECK(take(Reconcile::tolerant, {engine(0, 0, 99, 40, 0)}, 1).stuck == 0);
+        CHECK(take(Preset::dynaplan, {engine(0, 0, 99, 40, 1)}, 1).stuck == 1);
+        CHECK(take(Preset::dynaplan, {engine(0, 0, 99, 40.5, 1)}, 1).stuck == 0);
+        CHECK(take(Preset::dynaplan, {engine(0, 0, 99, 40, 0)}, 1).stuck == 0);
     }
 
     TEST_CASE("roster: one rule takes many rosters, and each counts anew") {
-        RosterRule rule{Policy{}};
+        RosterRule rule{PlannerConfig{}};
         Roster roster;
         for (int round = 0; round < 3; ++round) {
             rule.take(std::vector{engine(0, 0, 99, 99), engine(1, 0, 99, 99)}, Replicas{1}, at_seconds(100.0),

@@ -10,9 +10,8 @@ namespace {
 
 class StartSeries {
 public:
-    explicit StartSeries(Seconds setting = PlannerConfig{}.startup_time,
-                         Algorithm algorithm = Algorithm::choose)
-        : guard_{configured(setting, algorithm)} {}
+    explicit StartSeries(Seconds setting = PlannerConfig{}.startup_time, Preset preset = Preset::dynaplan)
+        : guard_{configured(setting, preset)} {}
 
     // Returns the planned start-up time after these starts.
     double after(std::initializer_list<double> times, int repeats = 1) {
@@ -29,10 +28,10 @@ public:
     Guard& guard() { return guard_; }
 
 private:
-    static PlannerConfig configured(Seconds setting, Algorithm algorithm) {
+    static PlannerConfig configured(Seconds setting, Preset preset) {
         PlannerConfig config;
         config.startup_time = setting;
-        config.policy.algorithm = algorithm;
+        config.preset = preset;
         return config;
     }
     Guard guard_;
@@ -72,7 +71,7 @@ TEST_CASE("start-up plan: a stated time bounds the lead of a schedule and the de
 }
 
 TEST_CASE("start-up plan: the classic policy uses the last start") {
-    StartSeries starts{Seconds{600.0}, Algorithm::classic};
+    StartSeries starts{Seconds{600.0}, Preset::dynamo};
     CHECK(starts.after({300, 4}) == 4.0);
     CHECK(starts.guard().fleet(Role::decode).deadline() == Seconds{600.0});
 }

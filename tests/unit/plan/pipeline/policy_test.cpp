@@ -152,7 +152,7 @@ TEST_CASE("pipeline: arbitrary reports give finite estimates and bounded steps")
     }
 }
 
-TEST_CASE("pipeline: only rule switches select the classic policy, with a warning") {
+TEST_CASE("pipeline: only the preset and the target select the classic policy") {
     PlannerConfig config;
     config.policy.trigger = Trigger::tick;
     config.policy.decision_step_max = 2;
@@ -160,11 +160,11 @@ TEST_CASE("pipeline: only rule switches select the classic policy, with a warnin
     config.slo_attainment = 95.0;
     CHECK(uses_pipeline(config));
     CHECK(algorithm_warnings(config).empty());
-    config.policy.load_step = LoadStep::one;
+    config.optimization_target = OptimizationTarget::latency;
     CHECK_FALSE(uses_pipeline(config));
-    const std::vector<Problem> warnings = algorithm_warnings(config);
-    REQUIRE(warnings.size() == 1);
-    CHECK(warnings[0].field == "policy.load_step");
+    config.optimization_target = OptimizationTarget::sla;
+    config.preset = Preset::dynamo;
+    CHECK_FALSE(uses_pipeline(config));
 }
 
 TEST_CASE("pipeline: the attainment is unknown while a router admits requests by KV usage") {

@@ -60,8 +60,7 @@ inline bool same(const TrafficObserved& a, const TrafficObserved& b) {
     return same(x.duration.count(), y.duration.count()) && same(x.num_req, y.num_req) && same(x.isl, y.isl) &&
            same(x.osl, y.osl) && same(x.kv_hit_rate, y.kv_hit_rate) && same(x.ttft, y.ttft) &&
            same(x.itl, y.itl) && same(x.request_duration, y.request_duration) &&
-           same(x.accept_length, y.accept_length) && x.isl_buckets == y.isl_buckets &&
-           x.osl_buckets == y.osl_buckets;
+           same(x.accept_length, y.accept_length);
 }
 inline bool same(const TickDue&, const TickDue&) { return true; }
 inline bool same(const DecisionOutcome& a, const DecisionOutcome& b) {

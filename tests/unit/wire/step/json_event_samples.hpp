@@ -30,8 +30,6 @@ inline std::vector<Event> sample_events() {
     Traffic timed = traffic;
     timed.request_duration = Seconds{5.65};
     timed.accept_length = 1.8;
-    timed.isl_buckets = {{128.0, 512.0, std::numeric_limits<double>::infinity()}, {40.0, 0.5, 7.0}};
-    timed.osl_buckets = {{64.0}, {47.5}};
     Traffic quiet{Seconds{0.0}, 0.0, 0.0, 0.0, 0.25, std::nullopt, std::nullopt};
     Fpm heartbeat;
     heartbeat.worker_id = "w";

@@ -12,9 +12,7 @@ a gateway or separate roles. With such a setting and a namespace to discover, th
 {{- define "dynaplan.conflictWithLabels" -}}
 {{- $settings := include "dynaplan.settings" (list (omit (.Values.config | default dict) "deployments")) | fromJson -}}
 {{- $conflicts := list
-      "preset=dynamo" "optimization_target=(throughput|latency|load)" "policy.algorithm=classic"
-      "policy.(fpm_sampling|regression_\\w+|averages|retirement|axis_bounds|reconcile|partial_knowledge|scaling_guard|scale_down_check)="
-      "policy.(unreachable_sla|load_step|traffic_\\w+|profile_use|forecast_(bound|horizon)|demand|hit_rate|\\w+_clamp|infeasible_budget|estimate_floor)="
+      "preset=dynamo" "optimization_target=(throughput|latency|load)"
       "(prefill|decode)_(min|max)_endpoint=" "gateway\\.\\w+=" "(enable_power_awareness|total_gpu_power_limit)=" "policy.engine_silent_s=[01]\\b"
       "bus.endpoints=" "discovery.(backend|components|workers)=" "kubernetes.(api_version|discovery_mode|grove_scale_to_zero)=" -}}
 {{- $pattern := printf "^(%s)" (join "|" $conflicts) -}}

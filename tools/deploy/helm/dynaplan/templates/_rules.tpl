@@ -20,7 +20,7 @@
 {{/* Takes settings. With `patch`, the planner chooses the pods that a scale-down removes. */}}
 {{- define "dynaplan.podVerbs" -}}
 {{- $chosen := index . "kubernetes.pod_deletion_cost" -}}
-{{- $classic := or (eq (toString .preset) "dynamo") (eq (get . "policy.algorithm") "classic") (has .optimization_target (list "throughput" "latency" "load")) -}}
+{{- $classic := or (eq (toString .preset) "dynamo") (has .optimization_target (list "throughput" "latency" "load")) -}}
 {{- $annotates := kindIs "invalid" $chosen | ternary (not $classic) (not (empty (include "dynaplan.isTrue" $chosen))) -}}
 [list, watch{{ if and $annotates (not (include "dynaplan.isTrue" .advisory)) }}, patch{{ end }}]
 {{- end }}
