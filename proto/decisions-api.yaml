@@ -2016,7 +2016,7 @@ components:
             remarks: {type: array, items: {type: string}}
             forecast_by:
               type: object
-              description: Under load_predictor auto, which predictors forecast requests, ISL and OSL, with which shares, and why.
+              description: Always empty. load_predictor names the predictor.
               additionalProperties: {type: string}
         frontend:
           type: object

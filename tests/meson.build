@@ -111,8 +111,6 @@ subdir('live')
 readme_ledgers = executable('readme_ledgers', 'tools/readme_ledgers.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: [score_deps, estimate_dep], build_by_default: false)
 backtest_bench = executable('backtest_bench', 'bench/backtest_bench.cpp', dependencies: [backtest_dep, sim_dep, fmt_dep], build_by_default: false)
-predictor_bench = executable('predictor_bench', 'bench/predictor_bench.cpp', include_directories: include_directories('.'),
-  dependencies: [unattended_dep, fmt_dep], build_by_default: false)
 scaling_day = executable('scaling_day', 'tools/scaling_day.cpp', include_directories: include_directories('.'),
   dependencies: [unattended_dep, fmt_dep], build_by_default: false)
 estimate_fleet = executable('estimate_fleet', 'bench/estimate/fleet.cpp', include_directories: include_directories('.'),
@@ -166,5 +164,5 @@ foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, bare_drain, bare_reader,
-  live_fleet, backtest_table, backtest_bench, batch_table, node_table, node_plan_bench, predictor_bench, earlier_fleet_table, estimate_fleet, readme_ledgers,
+  live_fleet, backtest_table, backtest_bench, batch_table, node_table, node_plan_bench, earlier_fleet_table, estimate_fleet, readme_ledgers,
   scaling_day)

@@ -80,20 +80,6 @@ std::function<Pass()> prophet_fit(bool) {
     };
 }
 
-// By its first study, which comes when somebody has asked.
-std::function<Pass()> study_of_auto(bool quick) {
-    PlannerConfig config = config_of(Preset::dynaplan);
-    config.load_predictor = LoadPredictor::choose;
-    config.throughput_adjustment_interval = Seconds{600.0};
-    config.policy.forecast_study = ForecastStudy::apart;
-    return [config, quick, seed = std::uint64_t{0}]() mutable {
-        const auto predictor = forecast::make_predictor(config);
-        for (const double value : requests(++seed, quick ? 100 : 2017)) predictor->add(value);
-        keep(predictor->predict());
-        return Pass{seconds_taken([&] { predictor->study(); }), std::nullopt};
-    };
-}
-
 std::function<Pass()> asked_again(bool quick) {
     std::shared_ptr<forecast::Prophet> prophet = prophet_with_days(1);
     const std::int64_t n = quick ? 10 : 100'000;
@@ -115,7 +101,6 @@ void add_forecast_rows(std::vector<Row>& rows) {
     row("arima: one more value, up to 3 terms", 100e-6, next_fit, series);
     row("prophet: 50 values, with daily waves", 1e-3, prophet_fit, series);
     row("prophet: asked again without a new value", 1e-6, asked_again, 10);
-    row("auto: a study of two weeks of 10 minutes", 0.5, study_of_auto, 3);
 }
 
 }  // namespace dynaplan::bench

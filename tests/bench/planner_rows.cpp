@@ -142,9 +142,8 @@ void add_planner_rows(std::vector<Row>& rows) {
     rows.push_back(
         {"the same with everything that throughput scaling can do, without fits", Unit::time, std::nullopt,
          1e-3, [](bool quick) { return throughput_tick_with_everything(quick, LoadPredictor::kalman); }});
-    rows.push_back(
-        {"the same with everything, fits of ARIMA included", Unit::time, std::nullopt, 5e-3,
-         [](bool quick) { return throughput_tick_with_everything(quick, LoadPredictor::choose); }});
+    rows.push_back({"the same with everything, fits of ARIMA included", Unit::time, std::nullopt, 5e-3,
+                    [](bool quick) { return throughput_tick_with_everything(quick, LoadPredictor::arima); }});
     add_explanation(rows);
     constexpr double report_target = 0.25e-6;
     for (const std::int64_t engines : {100, 1'000, 10'000}) {

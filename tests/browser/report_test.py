@@ -224,7 +224,7 @@ class OtherCommands(unittest.TestCase):
         subprocess.run([DYNAPLAN, "forecast", self.folder / "requests.csv", "--interval", "30", "--html", page], check=True, capture_output=True)
         with Browser() as browser:
             browser.open(page)
-            for name in ("constant", "kalman", "arima", "prophet", "auto"):
+            for name in ("constant", "kalman", "arima", "prophet"):
                 browser.wait_for(f"document.querySelector('#{name} .chart').dataset.drawn === 'yes'")
                 self.assertEqual(browser.ask(f"document.querySelectorAll('#{name} .scatterlayer .js-line').length"), 3)
             browser.picture(PICTURES / "forecast.png", whole_page=True)

@@ -1,10 +1,7 @@
-// What `load_predictor: auto` promises, on recorded traffic: its forecasts cost about as little as those of
-// the predictor that turns out to be best.
+// The quantiles of the default predictor on recorded traffic.
 #include <doctest/doctest.h>
 
-#include <algorithm>
 #include <cstdint>
-#include <limits>
 #include <string>
 #include <vector>
 
@@ -41,7 +38,7 @@ forecast::BacktestScore score_of(LoadPredictor predictor, const std::vector<doub
 
 }  // namespace
 
-TEST_CASE("data: auto loses at most 5 % more than the best predictor, where 300 forecasts tell") {
+TEST_CASE("data: the P90 forecast of the default predictor holds about nine times in ten") {
     struct Recording {
         std::string trace;
         Seconds interval;
@@ -54,15 +51,8 @@ TEST_CASE("data: auto loses at most 5 % more than the best predictor, where 300 
         CAPTURE(r.trace);
         const std::vector<double> values = requests_per_window(r.trace, r.interval);
         REQUIRE(values.size() > 400);
-        double best = std::numeric_limits<double>::infinity();
-        for (const LoadPredictor single :
-             {LoadPredictor::constant, LoadPredictor::kalman, LoadPredictor::arima, LoadPredictor::prophet}) {
-            best = std::min(best, score_of(single, values, r.interval).pinball());
-        }
-        const forecast::BacktestScore chosen = score_of(LoadPredictor::choose, values, r.interval);
-        MESSAGE(r.trace << ": " << chosen.pinball() / best << " times the loss of the best");
+        const forecast::BacktestScore chosen = score_of(PlannerConfig{}.load_predictor, values, r.interval);
         CHECK(chosen.evaluated >= 300);
-        CHECK(chosen.pinball() <= 1.05 * best);
         CHECK(chosen.coverage > 0.85);
         CHECK(chosen.coverage < 0.95);
     }

@@ -163,7 +163,7 @@ class ShownCommands(unittest.TestCase):
         self.assertGreaterEqual(len(names), 8)
         for name in names:
             with self.subTest(trace=name):
-                done = self.shell(f"dynaplan replay steps.jsonl --set load_predictor_warmup_trace={name}")
+                done = self.shell(f"dynaplan replay steps.jsonl --set load_predictor=arima --set load_predictor_warmup_trace={name}")
                 self.assertEqual(done.stderr, "")
                 self.assertRegex(done.stdout, rf"with \d+ windows? .*from {name} ")
 

@@ -17,7 +17,7 @@ from live_programs import Planner, decode_planner  # noqa: E402
 
 WINDOW_S = 180
 GROWING = [90 + 18 * n for n in range(10)]  # requests a window
-DECODE = ["--set", "mode=decode", "--set", "decode_engine_num_gpu=1", "--set", "max_gpu_budget=8"]
+DECODE = ["--set", "mode=decode", "--set", "decode_engine_num_gpu=1", "--set", "max_gpu_budget=8", "--set", "load_predictor=kalman"]
 
 
 def trace(counts: list[int]) -> str:
@@ -72,9 +72,13 @@ class Step(Case):
         self.assertRegex(done.stderr, r"^step: load_predictor_warmup_trace: .*none.csv: No such file or directory\n$")
 
     def test_the_preset_of_the_reference_goes_on_without_it(self) -> None:
-        april = ["--preset", "dynamo", "--set", "optimization_target=sla", "--set", "load_predictor=constant"]
+        april = ["--preset", "dynamo", "--set", "optimization_target=sla"]
         done = self.run_program("step", *DECODE, *april, *self.warmed_with("none.csv"))
         self.assertIn("none.csv: No such file or directory; starting without warm-up", done.stderr)
+
+    def test_the_default_predictor_has_no_use_for_it_and_says_so(self) -> None:
+        done = self.run_program("step", *DECODE[:-2], *self.warmed_with("past.csv"))
+        self.assertIn("load_predictor_warmup_trace: has no effect with load_predictor constant; choose another", done.stderr)
 
     def test_easy_targets_ignore_it_and_say_so(self) -> None:
         done = self.run_program("step", *DECODE, "--set", "optimization_target=latency", *self.warmed_with("none.csv"))

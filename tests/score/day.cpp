@@ -64,11 +64,6 @@ Day& Day::with(unattended::Disturbance disturbance) {
     return *this;
 }
 
-Day& Day::predicted() {
-    deployment.fits_predictors = true;
-    return *this;
-}
-
 Day Day::seeded(std::uint64_t seed, std::uint64_t rules_left_out) const {
     Day day = *this;
     day.deployment.seed = seed;

@@ -34,9 +34,6 @@ struct Day {
     Day& daily(double lowest_share, double peak_at_s);
     Day& lasting(double unscored, double scored_s);
     Day& with(unattended::Disturbance);
-    // Fitting the default `load_predictor` takes most of a run's time, so only the loads that it can foresee
-    // use it.
-    Day& predicted();
     [[nodiscard]] Day seeded(std::uint64_t seed, std::uint64_t rules_left_out = 0) const;
 
     unattended::Deployment deployment;

@@ -62,7 +62,7 @@ std::vector<Load> small_days() {
 }
 
 std::vector<Load> bursty_days() {
-    Day periodic = Day{2.5, {}, 120.0}.predicted().lasting(2.0 * hour_s, 10.0 * hour_s);
+    Day periodic = Day{2.5, {}, 120.0}.lasting(2.0 * hour_s, 10.0 * hour_s);
     return {load_of("periodic-peak", periodic.with(bursts(2.0, 600.0, 75.0 * minute_s, 300.0, 0.0)))};
 }
 

@@ -149,7 +149,6 @@ std::vector<Load> production_loads() {
         Day day{p.peak, p.wander, p.startup_s};
         day.following(relative_to(1.0, std::move(rates))).lasting(day_s / 4.0, day_s);
         day.deployment.slo_attainment = p.slo_attainment;
-        if (p.wander.deviation == 0.0) day.predicted();
         loads.push_back(load_of(p.name, day));
     }
     return loads;

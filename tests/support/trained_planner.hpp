@@ -16,7 +16,7 @@ inline PlannerConfig config_for(Preset preset, Mode mode = Mode::agg) {
     config.mode = mode;
     config.optimization_target = OptimizationTarget::sla;
     config.enable_load_scaling = true;
-    config.load_predictor = LoadPredictor::choose;
+    config.load_predictor = LoadPredictor::arima;
     // That preset takes one pass for each tick.
     if (preset == Preset::dynamo) config.load_adjustment_interval = Seconds{1.0};
     config.max_gpu_budget = -1;

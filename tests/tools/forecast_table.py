@@ -48,9 +48,9 @@ def figure(value, digits):
 
 
 def losses(result):
-    """By predictor: the loss, and by how much it is above that of the best single one."""
+    """By predictor: the loss, and by how much it is above that of the best one."""
     found = {row["predictor"]: row["pinball_loss"] for row in result["predictors"]}
-    best = min(loss for name, loss in found.items() if name != "auto")
+    best = min(found.values())
     return {name: f"{figure(loss, 4)} ({100 * (loss / best - 1):+.0f} %)" for name, loss in found.items()}
 
 

@@ -351,12 +351,8 @@ private:
                 }
             }
         }
-        if (out_.config.metrics.warmup_trace && !p.enable_throughput_scaling && !uses_pipeline(p)) {
-            const std::string target{to_string(p.optimization_target)};
-            say("load_predictor_warmup_trace", p.easy()
-                                                   ? "has no effect with optimization_target " + target
-                                                   : "has no effect while enable_throughput_scaling is off");
-        }
+        if (const auto why = warm_up_warning(p); why && out_.config.metrics.warmup_trace)
+            say("load_predictor_warmup_trace", *why);
         if (!out_.config.metrics.warmup_trace && out_.config.warmup != WarmupConfig{})
             out_.warnings.emplace_back("warmup: has no effect without load_predictor_warmup_trace");
         for (const Problem& note : algorithm_warnings(p)) say(note.field, note.message);

@@ -62,6 +62,17 @@ std::vector<Problem> algorithm_warnings(const PlannerConfig& config) {
     return warnings;
 }
 
+std::optional<std::string> warm_up_warning(const PlannerConfig& config) {
+    if (uses_pipeline(config)) {
+        if (config.predicts_change()) return std::nullopt;
+        return "has no effect with load_predictor constant; choose another predictor, or set "
+               "forecast_quantile";
+    }
+    if (config.enable_throughput_scaling) return std::nullopt;
+    if (!config.easy()) return "has no effect while enable_throughput_scaling is off";
+    return "has no effect with optimization_target " + std::string{to_string(config.optimization_target)};
+}
+
 std::span<const DefaultPolicySetting> default_policy_settings() { return need_default_policy; }
 
 std::vector<Problem> default_policy_problems(const PlannerConfig& config, UnderClassic kind,

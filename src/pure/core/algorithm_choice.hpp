@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -17,6 +18,9 @@ namespace dynaplan {
 
 // The settings that another setting leaves without effect.
 [[nodiscard]] std::vector<Problem> algorithm_warnings(const PlannerConfig&);
+
+// Why a warm-up trace would have no effect, if so.
+[[nodiscard]] std::optional<std::string> warm_up_warning(const PlannerConfig&);
 
 // What happens if a setting that needs the default policy is used with the classic one.
 enum class UnderClassic : std::uint8_t {

@@ -16,7 +16,7 @@ namespace dynaplan {
 // How capacities for a forecast are found. Not given: by a profile where there is one.
 enum class ThroughputMethod : std::uint8_t { regression, interpolation };
 
-enum class LoadPredictor : std::uint8_t { constant, arima, kalman, prophet, choose };  // choose: "auto"
+enum class LoadPredictor : std::uint8_t { constant, arima, kalman, prophet };
 
 struct PlannerConfig {
     Preset preset = Preset::dynaplan;
@@ -54,7 +54,7 @@ struct PlannerConfig {
     std::optional<std::int64_t> total_gpu_power_limit;            // watts
     std::optional<std::int64_t> max_throughput_scaling_replicas;  // per role and throughput window
 
-    LoadPredictor load_predictor = LoadPredictor::choose;
+    LoadPredictor load_predictor = LoadPredictor::constant;
     bool load_predictor_log1p = false;
     double kalman_q_level = 1.0;
     double kalman_q_trend = 0.1;
@@ -95,6 +95,10 @@ struct PlannerConfig {
     [[nodiscard]] bool easy() const { return optimization_target != OptimizationTarget::sla; }
     // The rules of Dynamo's planner apply, with their known weaknesses.
     [[nodiscard]] bool follows_dynamo() const { return preset == Preset::dynamo; }
+    // Whether the predictor can expect other traffic than that of the last window.
+    [[nodiscard]] bool predicts_change() const {
+        return load_predictor != LoadPredictor::constant || forecast_quantile;
+    }
     [[nodiscard]] ForecastBound forecast_bound() const {
         return follows_dynamo() ? ForecastBound::none : ForecastBound::zero;
     }

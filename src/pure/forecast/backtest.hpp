@@ -72,7 +72,6 @@ public:
     [[nodiscard]] const Told& told() const { return told_; }
     [[nodiscard]] BacktestScore score() const;
     // Once done: the outlook that was tested, with all values learnt and its errors known.
-    [[nodiscard]] Outlook& outlook() { return outlook_; }
 
 private:
     void learn(std::int64_t values);  // the first so many

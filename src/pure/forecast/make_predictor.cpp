@@ -1,11 +1,7 @@
-// The predictors by name: `load_predictor`, and what `auto` mixes.
-#include <utility>
-#include <vector>
-
+// The predictors by name in `load_predictor`.
 #include "core/assert.hpp"
 #include "forecast/arima/arima.hpp"
 #include "forecast/arima/seasonal_arima.hpp"
-#include "forecast/auto.hpp"
 #include "forecast/constant.hpp"
 #include "forecast/kalman.hpp"
 #include "forecast/prophet/prophet.hpp"
@@ -49,21 +45,6 @@ std::unique_ptr<Predictor> make_prophet(const PlannerConfig& c) {
     return std::make_unique<Prophet>(config, c.forecast_bound());
 }
 
-// The one that answers before there is anything to compare stands first. ARIMA takes part twice, also with
-// the waves of days and weeks, where the history is long enough to see them.
-std::vector<Candidate> candidates(const PlannerConfig& c) {
-    const ForecastBound bound = c.forecast_bound();
-    std::vector<Candidate> all{
-        {"kalman", [c, bound](Studies) { return std::make_unique<Kalman>(kalman_config(c), bound); }},
-        {"constant", [bound](Studies) { return std::make_unique<Constant>(bound); }},
-        {"arima", [c, bound](Studies s) { return std::make_unique<Arima>(searching_again(c, s), bound); }},
-        {"prophet", [c](Studies) { return make_prophet(c); }}};
-    const std::int64_t days = SeasonalArima::points_least(c.throughput_adjustment_interval);
-    if (days <= arima_history_most)
-        all.push_back({"arima with waves", [c](Studies s) { return make_seasonal_arima(c, s); }, days});
-    return all;
-}
-
 }  // namespace
 
 std::unique_ptr<Predictor> make_predictor(const PlannerConfig& c) {
@@ -73,8 +54,6 @@ std::unique_ptr<Predictor> make_predictor(const PlannerConfig& c) {
         case LoadPredictor::arima: return make_arima(c, studies_of(c));
         case LoadPredictor::kalman: return std::make_unique<Kalman>(kalman_config(c), bound);
         case LoadPredictor::prophet: return make_prophet(c);
-        case LoadPredictor::choose:
-            return std::make_unique<Auto>(candidates(c), AutoConfig{}, bound, studies_of(c));
     }
     DYNAPLAN_ASSERT(false);
 }

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <cstddef>
 #include <limits>
-#include <optional>
 #include <span>
 #include <utility>
 
@@ -91,7 +90,6 @@ double Outlook::predict(std::int64_t windows) {
 double Outlook::predict(std::int64_t windows, double quantile) {
     DYNAPLAN_ASSERT(quantile > 0.0 && quantile < 1.0);
     const double middle = predict(windows);
-    if (const std::optional<double> own = predictor_->own_quantile(windows, quantile)) return physical(*own);
     std::vector<double> errors;
     if (errors_known(windows) >= errors_least) {
         const std::span<const double> known = horizons_.at(place_of(windows)).errors.all();

@@ -12,6 +12,7 @@
 #include "core/fields/removed_settings.hpp"
 #include "core/printable.hpp"
 #include "plan/classic/rules.hpp"
+#include "plan/demand/demand_forecast.hpp"
 
 namespace dynaplan::plan {
 
@@ -122,6 +123,7 @@ Result<Container> split(std::string_view rest) {
 struct StoredConfig {
     PlannerConfig config;
     bool timed_averages = false;  // in the classic policy's models, before version 3 of their section
+    bool mixed_predictor = false;
     std::vector<std::string> differences;
 };
 
@@ -132,6 +134,7 @@ Result<StoredConfig> read_config(StateReader& in) {
     StoredConfig stored;
     stored.timed_averages =
         std::ranges::count(fields, NamedValue{"policy.averages", std::string{"timed"}}) > 0;
+    stored.mixed_predictor = std::ranges::count(fields, mixed_predictor()) > 0;
     // A checkpoint without this setting predates the pipeline.
     if (std::ranges::count(fields, "policy.algorithm", &NamedValue::first) == 0)
         fields.emplace_back("policy.algorithm", std::string{"classic"});
@@ -230,6 +233,7 @@ Result<LoadedState> StoredState::read_version_9(std::string_view body) {
     LoadedState loaded{Planner{own->config, false}, own->differences};
     auto& rules = static_cast<Rules&>(*loaded.planner.policy_);
     rules.read_models_version_2(in, own->timed_averages);
+    if (own->mixed_predictor) rules.expect_stored_mix();
     rules.load(PolicySection::forecasts, in);
     rules.load(PolicySection::policy, in);
     read_fleet_version_1(loaded.planner, in);
@@ -278,6 +282,8 @@ Result<LoadedState> StoredState::read_version_10(std::string_view body) {
         if (!nodes->at_end()) return bad_section(nodes_section, "is corrupt");
     }
     planner.refresh_capabilities();
+    if (own->mixed_predictor && pipeline) planner.policy_->demand().expect_stored_mix(own->config);
+    if (own->mixed_predictor && !pipeline) static_cast<Rules&>(*planner.policy_).expect_stored_mix();
     for (const auto& [part, id] : policy_sections) {
         const bool classic_models = !pipeline && part == PolicySection::models;
         const auto newer = classic_models ? stored->find(classic_models_section) : std::nullopt;

@@ -34,7 +34,6 @@ struct Sample {
         d.slots = slots;
         d.patience_s = run_s;
         d.startup_s = startup_s;
-        d.fits_predictors = true;
         d.pools = {{.config = {}, .startup_s = startup_s, .initial = replicas}};
         return d;
     }

@@ -54,7 +54,6 @@ Deployment::Deployment(std::uint64_t number) : seed{number} {
     startup_spread = between(random, 0.0, 0.3);
     quick_starts = random.chance(0.3) ? 0.2 : 0.0;
     acknowledges_when_ready = random.chance(0.25);
-    fits_predictors = random.chance(0.1);
 }
 
 Deployment plain_deployment(std::uint64_t seed) {
@@ -72,7 +71,7 @@ Deployment plain_deployment(std::uint64_t seed) {
     p.peak_rate = 10.0;
     p.startup_s = 120.0;
     p.startup_spread = p.quick_starts = 0.0;
-    p.acknowledges_when_ready = p.fits_predictors = false;
+    p.acknowledges_when_ready = false;
     return p;
 }
 
@@ -128,7 +127,6 @@ PlannerConfig Deployment::config() const {
     c.ttft = Seconds{ttft_s};
     c.itl = Seconds{itl_s};
     c.enable_throughput_scaling = false;
-    if (!fits_predictors) c.load_predictor = LoadPredictor::constant;
     if (slo_attainment) c.slo_attainment = *slo_attainment;
     c.rules_left_out = rules_left_out;
     c.min_endpoint = min_replicas;
@@ -151,8 +149,7 @@ std::string Deployment::describe() const {
         text << ' ' << peak_rate / capacity(role) << (role == Role::prefill ? 'P' : 'D');
     text << " at " << peak_rate << " requests/s, reads "
          << enum_name(source, {"engines only", "a gateway", "a frontend"}) << ", starts in "
-         << std::round(startup_s) << " s" << (acknowledges_when_ready ? ", acknowledges when ready" : "")
-         << (fits_predictors ? ", predictor auto" : "");
+         << std::round(startup_s) << " s" << (acknowledges_when_ready ? ", acknowledges when ready" : "");
     if (wander > 0.0) text << ", wanders by " << 100.0 * wander << '%';
     return text.str();
 }

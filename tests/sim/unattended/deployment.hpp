@@ -117,7 +117,6 @@ struct Deployment {
     double startup_spread = 0.0;  // deviation of the logarithm
     double quick_starts = 0.0;    // share of replicas that find their image on the node
     bool acknowledges_when_ready = false;
-    bool fits_predictors = false;  // as by default; that triples the time of a run
 
     std::int64_t min_replicas = 1;  // of each role
     std::optional<std::int64_t> max_replicas;

@@ -117,7 +117,6 @@ std::vector<Tenant> SharedCase::tenants() const {
         Deployment d{fleet};
         // Engines alone do not show what a router holds back.
         if (d.source == Source::none) d.source = Source::gateway;
-        d.fits_predictors = false;
         d.length_s = shared_run_s;
         d.peak_at_s = between(random, warm_up_s, shared_run_s);
         d.ramp_s = between(random, 0.5, 2.0) * hour_s;

@@ -28,7 +28,6 @@ struct ForecastTrial {
     std::string predictor;
     forecast::BacktestScore score;
     double ms_per_forecast = 0.0;
-    std::string reason;                // at the end: who forecasts, where several share the work
     nlohmann::ordered_json forecasts;  // where a page is wanted
 };
 
@@ -68,7 +67,7 @@ ForecastTrial try_predictor(const std::string& predictor, const std::vector<doub
     }
     const double took_ms = 1000.0 * static_cast<double>(std::clock() - begun) / CLOCKS_PER_SEC;
     const auto steps = static_cast<double>(std::max<std::int64_t>(test.steps_done(), 1));
-    return {predictor, test.score(), took_ms / steps, test.outlook().predictor().reason(), std::move(told)};
+    return {predictor, test.score(), took_ms / steps, std::move(told)};
 }
 
 std::string horizon_text(const ForecastOptions& a) {
@@ -108,9 +107,6 @@ std::string text(const std::vector<ForecastTrial>& rows, const ForecastOptions& 
                            r.predictor == best->predictor && rows.size() > 1 ? "  <- lowest loss" : "");
     }
     out += fmt::format("{} forecasts of {}, {}\n", rows.front().score.evaluated, a.series, horizon_text(a));
-    for (const ForecastTrial& r : rows) {
-        if (!r.reason.empty()) out += fmt::format("{} (final state): {}\n", r.predictor, r.reason);
-    }
     return out;
 }
 
@@ -132,7 +128,7 @@ std::string json(const std::vector<ForecastTrial>& rows, const ForecastOptions& 
                                      {"under", r.score.shortage},
                                      {"failed", r.score.failed},
                                      {"ms_per_forecast", r.ms_per_forecast},
-                                     {"reason", r.reason}});
+                                     {"reason", ""}});
     }
     return out.dump() + "\n";
 }

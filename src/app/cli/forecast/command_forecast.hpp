@@ -12,7 +12,7 @@
 
 namespace dynaplan::app {
 
-inline const std::vector<std::string> tested_predictors{"constant", "kalman", "arima", "prophet", "auto"};
+inline const std::vector<std::string> tested_predictors{"constant", "kalman", "arima", "prophet"};
 
 struct ForecastOptions {
     std::string trace;

@@ -48,7 +48,7 @@ void add_forecast_command(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  dynaplan forecast requests.csv --interval 60\n"
         "  dynaplan forecast requests.csv --html forecast.html\n"
-        "  dynaplan forecast 'logs/**/*.jsonl.gz' --predictor auto --horizon 3 --json\n"
+        "  dynaplan forecast 'logs/**/*.jsonl.gz' --predictor arima --horizon 3 --json\n"
         "Exit codes: 0 success, 1 invalid trace, 2 invalid usage, 130 interrupted.\n"
         "See docs/concepts/forecasting.md and docs/reference/traces.md.");
     forecast->callback([a, &exit_code] { exit_code = run_forecast(*a); });

@@ -34,8 +34,9 @@ std::string recorded_config(const std::string& json, const std::vector<Override>
     std::vector<NamedValue> kept = stored;
     drop_removed_settings(kept);
     constexpr std::string_view section = "policy.";
-    for (const auto& [name, value] : stored) {
-        if (std::ranges::count(kept, name, &NamedValue::first) > 0) continue;
+    for (const NamedValue& setting : stored) {
+        if (std::ranges::count(kept, setting) > 0) continue;
+        const std::string& name = setting.first;
         fields.erase(name);
         if (name.starts_with(section) && fields.contains("policy") && fields["policy"].is_object())
             fields["policy"].erase(name.substr(section.size()));

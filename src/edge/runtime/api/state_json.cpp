@@ -119,16 +119,6 @@ ordered_json discovery(const Service& service, const DiscoveryView& view) {
             {"refused", view.refused}, {"remarks", view.remarks}};
 }
 
-// Who forecasts the traffic, where several predictors share the work.
-ordered_json forecast_by(const Service& service) {
-    ordered_json out = ordered_json::object();
-    for (const Series series : all_series) {
-        const std::string reason = service.planner().policy().demand().reason(series);
-        if (!reason.empty()) out[std::string{to_string(series)}] = reason;
-    }
-    return out;
-}
-
 // Of the last reading; its numbers are null while nothing is known. dump() writes null for one that is not
 // finite.
 ordered_json traffic(const Service& service) {
@@ -156,7 +146,7 @@ ordered_json traffic(const Service& service) {
         {"read_at", time(readings.read_at)},
         {"never_matched", source != nullptr ? source->counts().never_matched : std::vector<std::string>{}},
         {"remarks", answer.remarks},
-        {"forecast_by", forecast_by(service)}};
+        {"forecast_by", ordered_json::object()}};
 }
 
 ordered_json frontend(const FrontendView& view) {

@@ -8,7 +8,7 @@ DYNAPLAN_NAMES(Preset, "dynamo", "dynaplan");
 DYNAPLAN_NAMES(Mode, "disagg", "prefill", "decode", "agg");
 DYNAPLAN_NAMES(OptimizationTarget, "throughput", "latency", "load", "sla");
 DYNAPLAN_NAMES(ThroughputMethod, "regression", "interpolation");
-DYNAPLAN_NAMES(LoadPredictor, "constant", "arima", "kalman", "prophet", "auto");
+DYNAPLAN_NAMES(LoadPredictor, "constant", "arima", "kalman", "prophet");
 
 namespace {
 
@@ -178,8 +178,7 @@ std::vector<Field> limit_rows() {
 std::vector<Field> forecast_rows() {
     return {
         row<&C::load_predictor>("", "load_predictor", {.while_running = true},
-                                "Traffic predictor. auto combines the others, weighted by their past "
-                                "forecast errors, and exposes the weights."),
+                                "Traffic predictor. constant expects the next window to be like the last."),
         row<&C::throughput_method>("", "throughput_method", {},
                                    "How engine capacity is estimated. regression: from FPMs. interpolation: "
                                    "from profile_results_dir. null: interpolation if there is a profile."),

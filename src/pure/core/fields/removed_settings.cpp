@@ -75,7 +75,10 @@ std::vector<Problem> removed_rule_problems(const PlannerConfig& config) {
     return problems;
 }
 
+NamedValue mixed_predictor() { return {"load_predictor", std::string{"auto"}}; }
+
 std::vector<std::string> drop_removed_settings(std::vector<NamedValue>& stored) {
+    std::ranges::replace(stored, mixed_predictor(), NamedValue{"load_predictor", std::string{"constant"}});
     PlannerConfig config;
     for (const auto& [name, value] : stored) {
         if (!affects_removed_rules(name)) continue;

@@ -18,7 +18,10 @@ inline constexpr std::string_view removed_switch_message =
 // and percentiles under preset dynamo.
 [[nodiscard]] std::vector<Problem> removed_rule_problems(const PlannerConfig&);
 
-// Takes both kinds out of a configuration that an earlier release stored. Returns a line for each setting
+// The default predictor of releases up to 0.7.0. It becomes `constant`.
+[[nodiscard]] NamedValue mixed_predictor();
+
+// Takes all of these out of a configuration that an earlier release stored. Returns a line for each setting
 // whose removal can change a decision.
 std::vector<std::string> drop_removed_settings(std::vector<NamedValue>& stored);
 

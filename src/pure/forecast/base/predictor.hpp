@@ -7,7 +7,7 @@
 // values pass as they are, infinite ones too, as the reference does it: the caller checks what it divides by.
 //
 // Studies. Now and then a predictor has work to do that takes longer than the loop may stand still: ARIMA's
-// search of orders, a backtest. study_due() says so and study() does it. With `Studies::when_asked` that
+// search of orders. study_due() says so and study() does it. With `Studies::when_asked` that
 // happens inside predict(), as the reference does it. With `Studies::apart` predict() answers with what is
 // known so far, and the owner has the work done elsewhere: on a copy made from archived state, whose state is
 // then loaded back.
@@ -18,8 +18,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <string>
 
 #include "core/archive.hpp"
 #include "core/config.hpp"
@@ -49,16 +47,6 @@ public:
 
     [[nodiscard]] virtual bool study_due() const { return false; }
     virtual void study() {}
-
-    // The value that the series will not exceed `windows` after the latest one with the probability
-    // `quantile`. Most predictors do not know, and an Outlook (outlook.hpp) goes by what they missed; one
-    // that has outlooks inside itself answers.
-    [[nodiscard]] virtual std::optional<double> own_quantile(std::int64_t /*windows*/, double /*quantile*/) {
-        return std::nullopt;
-    }
-
-    // One line for explanations: which model answers now, and why. Empty where there is only one.
-    [[nodiscard]] virtual std::string reason() const { return {}; }
 
     // The latest stored value on the original scale, 0 before the first.
     [[nodiscard]] double last_value() const { return last_; }

@@ -67,6 +67,7 @@ public:
     // A reading that no tick asked for: keeps its hit rate and whether requests arrive.
     void observe_traffic(const Reading<Traffic>&, Seconds window) override;
     void resume() override {}
+    void expect_stored_mix() { throughput_.expect_stored_mix(); }
 
     [[nodiscard]] std::uint32_t revision() const override { return 2; }
     [[nodiscard]] ModelSummary model_summary(Role) const override;

@@ -11,7 +11,6 @@ namespace {
 
 // The hit rate has no studies: it moves slowly, and its forecast is the reference's habit only.
 PlannerConfig for_hit_rate(PlannerConfig c) {
-    if (c.load_predictor == LoadPredictor::choose) c.load_predictor = LoadPredictor::kalman;
     c.policy.forecast_study = ForecastStudy::when_asked;
     return c;
 }
@@ -29,6 +28,14 @@ void ThroughputPass::reconfigure(const PlannerConfig& c) {
 void ThroughputPass::reset_forecasts(const PlannerConfig& c) {
     demand_ = DemandForecast{c};
     kv_hit_rate_ = forecast::make_predictor(for_hit_rate(c));
+}
+
+// Beside the mix, a Kalman filter forecast the hit rate.
+void ThroughputPass::expect_stored_mix() {
+    demand_.expect_stored_mix(config_);
+    PlannerConfig stored = config_;
+    stored.load_predictor = LoadPredictor::kalman;
+    stored_hit_rate_ = forecast::make_predictor(stored);
 }
 
 void ThroughputPass::warm(std::span<const Traffic> observations) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "core/config.hpp"
 #include "core/reading.hpp"
@@ -43,6 +44,7 @@ public:
     // Forecasts and capacities. `reading` is what this tick observed.
     [[nodiscard]] ThroughputProposal run(const Reading<Traffic>& reading, Seconds window,
                                          const PerRole<RoleFacts>&, Diagnostics&);
+    void expect_stored_mix();  // as in DemandForecast
     [[nodiscard]] ReplicaNeed& need() { return need_; }
     [[nodiscard]] const ReplicaNeed& need() const { return need_; }
     [[nodiscard]] DemandForecast& demand() { return demand_; }
@@ -63,7 +65,7 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(need_, demand_);
-        kv_hit_rate_->archive(a);
+        (stored_hit_rate_ ? *std::exchange(stored_hit_rate_, nullptr) : *kv_hit_rate_).archive(a);
         using Length = Dropped<std::optional<double>>;
         a(last_kv_hit_rate_, last_accept_length_, Length{}, Length{}, idle_time_, arrivals_, Dropped<bool>{},
           Dropped<StoredLiveNeed>{}, Length{}, Length{});
@@ -83,6 +85,7 @@ private:
 
     ReplicaNeed need_;
     DemandForecast demand_;
+    std::unique_ptr<forecast::Predictor> stored_hit_rate_;  // takes the next load in place of `kv_hit_rate_`
     std::unique_ptr<forecast::Predictor> kv_hit_rate_;
     std::optional<double> last_kv_hit_rate_;
     std::optional<double> last_accept_length_;

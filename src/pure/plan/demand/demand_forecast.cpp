@@ -3,12 +3,17 @@
 #include <utility>
 
 #include "core/assert.hpp"
+#include "forecast/stored_mix.hpp"
 
 namespace dynaplan::plan {
 
 DemandForecast::DemandForecast(const PlannerConfig& c)
     : quantile_{c.forecast_quantile}, handed_in_{all_series.size()} {
     for (std::size_t i = 0; i < all_series.size(); ++i) outlooks_.emplace_back(forecast::make_predictor(c));
+}
+
+void DemandForecast::expect_stored_mix(const PlannerConfig& c) {
+    for (forecast::Outlook& o : outlooks_) o = forecast::Outlook{forecast::make_stored_mix(c)};
 }
 
 void DemandForecast::add(double num_req, double isl, double osl) {
@@ -94,8 +99,6 @@ void DemandForecast::studied(Series series) {
     }
     if (predictor.study_due()) predictor.study();
 }
-
-std::string DemandForecast::reason(Series series) const { return outlook(series).predictor().reason(); }
 
 Result<std::string> study(const PlannerConfig& config, std::string_view state) {
     const auto predictor = forecast::make_predictor(config);

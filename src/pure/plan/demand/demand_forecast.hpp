@@ -63,8 +63,8 @@ public:
     bool hand_in(Series, std::string_view from, std::string studied_state);
     void studied(Series);
 
-    // The line in which a predictor explains itself; empty where it has nothing to say.
-    [[nodiscard]] std::string reason(Series) const;
+    // Call this before loading the state of the predictor `auto` (forecast/stored_mix.hpp).
+    void expect_stored_mix(const PlannerConfig&);
 
     template <class Archive>
     void archive(Archive& a) {

@@ -67,7 +67,7 @@ public:
     }
     [[nodiscard]] bool arrivals() const override { return traffic_.advice(Role::decode).arrivals; }
 
-    [[nodiscard]] bool needs_studies() const override { return traffic_.needs_studies(config_); }
+    [[nodiscard]] bool needs_studies() const override { return true; }
     [[nodiscard]] DemandForecast& demand() override { return traffic_.forecast(); }
     [[nodiscard]] const DemandForecast& demand() const override { return traffic_.forecast(); }
     [[nodiscard]] ModelSummary model_summary(Role) const override;

@@ -225,8 +225,8 @@ TEST_CASE("configuration: the environment is kubernetes inside a graph deploymen
           Lines{"--config: global_planner_namespace: is required by environment global-planner"});
 }
 
-TEST_CASE("configuration: the predictor is auto, and Dynamo's own under its preset") {
-    CHECK(load("{}").config.planner.load_predictor == LoadPredictor::choose);
+TEST_CASE("configuration: the predictor is constant, and Dynamo's own under its preset") {
+    CHECK(load("{}").config.planner.load_predictor == LoadPredictor::constant);
     CHECK(load(R"({"preset": "dynamo", "optimization_target": "sla"})").config.planner.load_predictor ==
           LoadPredictor::arima);
     const auto loaded =
@@ -397,12 +397,13 @@ TEST_CASE("configuration: warnings for seconds, for what has no effect, and for 
     };
     CHECK(any_has(warmed(R"("t.csv", "optimization_target": "latency")"),
                   "load_predictor_warmup_trace: has no effect with optimization_target latency"));
-    CHECK(!any_has(warmed(R"("t.csv")"), "load_predictor_warmup_trace"));
+    CHECK(any_has(warmed(R"("t.csv")"), "has no effect with load_predictor constant"));
+    CHECK(!any_has(warmed(R"("t.csv", "load_predictor": "kalman")"), "load_predictor_warmup_trace"));
     CHECK(any_has(
         warmed(R"("t.csv", "preset": "dynamo", "optimization_target": "sla", "enable_load_scaling": true,)"
                R"( "enable_throughput_scaling": false)"),
         "load_predictor_warmup_trace: has no effect while enable_throughput_scaling is off"));
-    CHECK(!any_has(warmed(R"("t.csv", "enable_throughput_scaling": true)"), "load_predictor_warmup_trace"));
+    CHECK(!any_has(warmed(R"("t.csv", "forecast_quantile": 0.9)"), "load_predictor_warmup_trace"));
     CHECK(!any_has(warmed("null"), "load_predictor_warmup_trace"));
     const auto quiet = load(R"({"ttft": 500, "itl": 8, "mode": "decode", "decode_engine_num_gpu": 1})");
     CHECK(quiet.warnings == Lines{});

@@ -76,24 +76,25 @@ Stages after_warm_up(LoadPredictor predictor, bool warm) {
 }  // namespace
 
 TEST_CASE("pipeline: the predictor and its warm-up trace take effect without a traffic source") {
-    for (const LoadPredictor predictor : {LoadPredictor::kalman, LoadPredictor::choose}) {
+    for (const LoadPredictor predictor : {LoadPredictor::kalman, LoadPredictor::arima}) {
         const Stages warmed = after_warm_up(predictor, true);
         CHECK(warmed.demand.basis == DemandBasis::predictor);
         CHECK(warmed.recommend.replicas == Replicas{2});
     }
-    CHECK(after_warm_up(LoadPredictor::choose, false).recommend.replicas == Replicas{1});
+    CHECK(after_warm_up(LoadPredictor::kalman, false).recommend.replicas == Replicas{1});
     CHECK(after_warm_up(LoadPredictor::constant, true).recommend.replicas == Replicas{1});
 }
 
-TEST_CASE("pipeline: without a traffic source, the default predictor is studied only for a trend or steps") {
-    const auto studies_for = [](const auto& rate_in_minute) {
-        Rig rig{advisory(Mode::prefill)};
-        for (int minute = 1; minute <= 45; ++minute) rig.prompts(rate_in_minute(minute), 60.0 * minute);
+TEST_CASE("pipeline: without a traffic source, only a predictor that searches is studied") {
+    const auto studies_of = [](LoadPredictor predictor) {
+        PlannerConfig config = advisory(Mode::prefill);
+        config.load_predictor = predictor;
+        Rig rig{config};
+        for (int minute = 1; minute <= 45; ++minute) rig.prompts(1.0 + 0.2 * minute, 60.0 * minute);
         return rig.studies;
     };
-    CHECK(studies_for([](int minute) { return 3.0 + 0.2 * (minute * minute % 7); }) == 0);
-    CHECK(studies_for([](int minute) { return 1.0 + 0.2 * minute; }) > 0);
-    CHECK(studies_for([](int minute) { return minute % 8 < 4 ? 1.0 : 4.0; }) > 0);
+    CHECK(studies_of(LoadPredictor::constant) == 0);
+    CHECK(studies_of(LoadPredictor::arima) > 0);
 }
 
 TEST_CASE("pipeline: the assumed start-up time sets how far a rise is followed") {

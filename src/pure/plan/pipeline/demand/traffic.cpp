@@ -1,6 +1,5 @@
 #include "plan/pipeline/demand/traffic.hpp"
 
-#include <numeric>
 #include <utility>
 
 #include "model/estimate.hpp"
@@ -15,9 +14,6 @@ constexpr double disagreement_factor = 1.3;     // traffic readings and FPMs dif
 constexpr double min_itl_correction = 1.1;      // a smaller difference comes from how means are weighted
 constexpr double max_itl_correction = 1.5;      // no scheduler adds more to a pass
 constexpr std::int64_t max_unread_windows = 3;  // a source that misses more of them is gone
-constexpr double error_windows = 20.0;          // behind the mean error of a predictor
-constexpr double min_scored_windows = 10.0;     // before `auto` is used,
-constexpr double skill_share = 0.7;             // and only with this share of the last value's error
 
 // The traffic of a usable reading. Without requests, the lengths mean nothing.
 std::optional<Traffic> traffic_of(const Reading<Traffic>& reading, Seconds window) {
@@ -43,11 +39,6 @@ double TrafficAdvisor::tokens_per_pass() const {
 }
 
 void TrafficAdvisor::feed(double num_req, double isl, double osl) {
-    const std::span<const double> history = forecast_.history(Series::num_req);
-    if (const auto expected = std::exchange(expected_, std::nullopt); expected && !history.empty()) {
-        predictor_error_ += (std::abs(num_req - *expected) - predictor_error_) / error_windows;
-        naive_error_ += (std::abs(num_req - history.back()) - naive_error_) / error_windows;
-    }
     if (num_req > 0.0) {
         forecast_.add(num_req, isl, osl);
     } else {
@@ -55,20 +46,11 @@ void TrafficAdvisor::feed(double num_req, double isl, double osl) {
     }
 }
 
-void TrafficAdvisor::reset_forecasts(const PlannerConfig& c) {
-    forecast_ = DemandForecast{c};
-    expected_.reset();
-    predictor_error_ = 0.0;
-    naive_error_ = 0.0;
-}
+void TrafficAdvisor::reset_forecasts(const PlannerConfig& c) { forecast_ = DemandForecast{c}; }
 
 void TrafficAdvisor::warm(std::span<const Traffic> windows) {
     for (const Traffic& t : windows) feed(t.num_req, t.isl, t.osl);
     forecast_.end_warm_up();
-    // A warmed predictor starts with credit, and keeps it until it has done badly on live traffic.
-    const std::span<const double> history = forecast_.history(Series::num_req);
-    for (std::size_t i = 1; i < history.size(); ++i)
-        naive_error_ += std::abs(history[i] - history[i - 1]) / static_cast<double>(history.size());
 }
 
 Result<void> TrafficAdvisor::use_profile(const std::optional<profile::PrefillSweep>& prefill,
@@ -120,23 +102,6 @@ Traffic TrafficAdvisor::from_engines(const PerRole<RoleInput>& roles, const Plan
     return t;
 }
 
-// A predictor that the user chose always counts. The default one must beat the last value first.
-bool TrafficAdvisor::predictor_counts(const PlannerConfig& c) const {
-    if (c.load_predictor != LoadPredictor::choose || c.forecast_quantile) return true;
-    const auto windows = static_cast<double>(forecast_.history(Series::num_req).size());
-    return windows >= min_scored_windows && predictor_error_ <= skill_share * naive_error_;
-}
-
-// Without readings, a prediction counts only if it beats the last value and exceeds the margin. So studies,
-// which are most of a planner's work, wait for a trend that the first predictor follows, or for large steps.
-bool TrafficAdvisor::needs_studies(const PlannerConfig& c) const {
-    constexpr double large_step_share = 0.2;  // of the mean; a margin covers the rest
-    if (ever_read_ || predictor_counts(c)) return true;
-    const std::span<const double> history = forecast_.history(Series::num_req);
-    return naive_error_ * static_cast<double>(history.size()) >
-           large_step_share * std::accumulate(history.begin(), history.end(), 0.0);
-}
-
 void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleInput>& roles,
                            const PlannerConfig& c, TickResult& out) {
     const Role entry = entry_role(c.mode);
@@ -151,7 +116,6 @@ void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleIn
     if (seen) {
         feed(seen->num_req, seen->isl, seen->osl);
         next = forecast_.busiest(windows_covered(interval, tick.startup));
-        if (const auto first = forecast_.busiest(1)) expected_ = first->num_req;
     }
     if (next) {
         const DemandForecast::Interval range = forecast_.interval(next->ahead);
@@ -189,7 +153,7 @@ void TrafficAdvisor::close(const Reading<Traffic>& reading, const PerRole<RoleIn
                 size_by_lengths(roles[role], *next, read->duration, c);
             if (!by_lengths) compare(roles[role], *read);
         }
-        if (next && predictor_counts(c) && !advice.disagrees && !advice.idle) {
+        if (next && c.predicts_change() && !advice.disagrees && !advice.idle) {
             const double more_rps = (next->num_req - seen->num_req) / seen->duration.count();
             advice.predicted_load =
                 advice.window_load + more_rps * roles[role].meter->cost().per_request / advice.request_scale;

@@ -75,8 +75,6 @@ public:
     }
     // By the last reading, if that was usable.
     [[nodiscard]] std::optional<double> counted_rps() const { return counted_rps_; }
-    // Whether a better predictor could change a decision.
-    [[nodiscard]] bool needs_studies(const PlannerConfig&) const;
     [[nodiscard]] double hit_rate() const;
     [[nodiscard]] double tokens_per_pass() const;
     // ITL at the frontends over ITL by the FPMs, which leave out the scheduler's time on some engines.
@@ -90,7 +88,7 @@ public:
     template <class Archive>
     void archive(Archive& a) {
         a(profile_, roles_, hit_rate_, accept_length_, draft_tokens_, idle_for_, ever_read_, itl_ratio_,
-          itl_correction_, expected_, predictor_error_, naive_error_);
+          itl_correction_, Dropped<std::optional<double>>{}, Dropped<double>{}, Dropped<double>{});
         a.added(engine_accept_length_, unread_.hit_rate, unread_.accept_length, unread_.itl, counted_rps_);
     }
 
@@ -105,7 +103,6 @@ private:
     };
     void feed(double num_req, double isl, double osl);
     [[nodiscard]] Traffic from_engines(const PerRole<RoleInput>&, const PlannerConfig&) const;
-    [[nodiscard]] bool predictor_counts(const PlannerConfig&) const;
     [[nodiscard]] bool uses_profile(Role, const PlannerConfig&) const;
     void size_by_lengths(const RoleInput&, const DemandForecast::Window&, Seconds duration,
                          const PlannerConfig&);
@@ -130,9 +127,6 @@ private:
     } unread_;                // windows with work since each was read
     double itl_ratio_ = 1.0;  // of the last window
     double itl_correction_ = 1.0;
-    std::optional<double> expected_;  // requests predicted for the current window
-    double predictor_error_ = 0.0;
-    double naive_error_ = 0.0;  // of predicting the last value
 };
 
 }  // namespace dynaplan::plan::pipeline
