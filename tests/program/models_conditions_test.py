@@ -51,6 +51,15 @@ class Conditions(ModelsCase):
         fault.end()
         planner.wait_for(lambda: all(one["type"] != "ScaleNotApplied" for one in planner.running()["a_chat"]["conditions"]), "it ends")
 
+    def test_a_refused_scale_down_is_forgotten_when_the_load_needs_the_replicas(self) -> None:
+        chat = self.cluster.add_model("a", "chat", replicas=2, rate=2, max_endpoint=2)
+        self.cluster.fail(403, resource="deployments/scale", verb="patch")
+        planner = self.serve_scaling(chat, settings=QUICK)
+        self.wait_line(planner, "a_chat", "Cannot scale to 1")
+        chat.serving.rate = 60
+        row = planner.wait_for(lambda: "MaximumReached" in self.types(row := planner.running()["a_chat"]) and row, "the maximum binds")
+        self.assertNotIn("ScaleNotApplied", self.types(row))
+
     def test_engines_that_stop_answering(self) -> None:
         chat = self.cluster.add_model("a", "chat", replicas=2, rate=10, min_endpoint=2, max_endpoint=2)
         planner = self.serve_scaling(chat)
@@ -107,8 +116,8 @@ class Conditions(ModelsCase):
         models.serve()
         until(lambda: "ScaleNotApplied" in self.types(*models.rows().values()), "the decisions fail")
         models.fleets[""].scale(3)
-        row = until(lambda: [row for row in models.rows().values() if row["roles"]["decode"]["ready"] == 3], "3 replicas serve")[0]
-        self.assertNotIn("ScaleNotApplied", self.types(row))
+        until(lambda: [row for row in models.rows().values() if row["roles"]["decode"]["ready"] == 3], "3 replicas serve")
+        until(lambda: "ScaleNotApplied" not in self.types(*models.rows().values()), "the condition ends", 20)
 
     def test_a_stuck_engine_is_named(self) -> None:
         """One shows a queue, and the other only running requests."""

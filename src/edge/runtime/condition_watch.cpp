@@ -27,6 +27,20 @@ bool is_reached(const decision::DecisionRecord& record, const Service& service) 
            });
 }
 
+// Whether the last tick no longer wants to move any role the way that a decision did.
+bool is_given_up(const decision::DecisionRecord& record, const Service& service) {
+    const auto& report = service.diagnostics();
+    if (!report || !record.pools.empty()) return false;
+    return std::ranges::all_of(roles_in(service.planner().config().mode), [&](Role role) {
+        const std::optional<RoleWhy>& why = report->why.role[role];
+        if (!why || !why->stages) return false;
+        const Replicas now = why->expected.value_or(why->ready);
+        const Replicas ordered = (role == Role::prefill ? record.prefill : record.decode).value_or(now);
+        const auto [least, most] = std::minmax(why->stages->stabilize.replicas, why->stages->limit.replicas);
+        return ordered == now || (ordered < now ? least >= now : most <= now);
+    });
+}
+
 }  // namespace
 
 Seconds ConditionWatch::unix_offset() const {
@@ -102,7 +116,8 @@ std::optional<explain::UnappliedOrders> ConditionWatch::unapplied() const {
     orders.is_open = service_.coordinator().open() != nullptr;
     orders.refusal = service_.failures.reason();
     const std::vector<decision::DecisionRecord>& records = service_.coordinator().records();
-    const bool has_ended = is_reached(*newest, service_);
+    const bool has_ended = is_reached(*newest, service_) ||
+                           (newest->state == DecisionState::failed && is_given_up(*newest, service_));
     for (auto record = records.rbegin(); !has_ended && record != records.rend(); ++record) {
         if (&*record > newest) continue;
         if (record->state == DecisionState::acknowledged) break;
