@@ -9,7 +9,6 @@
 #include "core/algorithm_choice.hpp"
 #include "explain/explanation.hpp"
 #include "explain/model_conditions.hpp"
-#include "plan/classic/patience.hpp"
 #include "plan/demand/forecast_span.hpp"
 #include "plan/engine_limit.hpp"
 
@@ -198,10 +197,9 @@ void News::look_at_interval(std::vector<NewsLine>& lines) {
         {true,
          fmt::format(
              "startup time exceeds the scaling interval: replicas take {:.0f} s to start, "
-             "throughput_adjustment_interval is {:g} s. Starting replicas are not requested twice; the fleet "
-             "is sized for the next {:.0f} s and scales down only after {:.0f} s of lower demand; {}",
+             "throughput_adjustment_interval is {:g} s, and the fleet is sized for the next {:.0f} s; {}",
              startup.count(), window.count(), plan::forecast_span(planner.config(), startup).count(),
-             plan::shrink_after(startup).count(), advice)});
+             advice)});
 }
 
 // They serve, and count; but what they do nobody can tell.
