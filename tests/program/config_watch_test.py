@@ -121,6 +121,7 @@ class BrokenFile(OperateCase):
         models = self.models({"": 0})
         planner = self.serve(models)
         self.wait_kept(models)
+        self.wait_ticks(planner, 3)  # a writer that came before the planner's first look cannot be seen
         settings = json.loads(models.config.read_text())
         for itl, is_new in ((40, False), (35, True)):
             if is_new:

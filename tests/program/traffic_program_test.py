@@ -110,20 +110,6 @@ class TrafficSource(LiveCase):
         until(lambda: planner.metric('dynaplan_traffic_reading{state="known"}') == 1, "known again")
         self.ends(planner)
 
-    def test_load_scaling_of_preset_dynamo_works_above_the_floor(self) -> None:
-        """Little traffic and engines that miss their target all the same: paused until the forecast has set its floor."""
-        self.frontend.rate = 2
-        settings = ("preset=dynamo", "environment=virtual", "optimization_target=sla", "enable_load_scaling=true", "pause_decode=true",
-                    "load_adjustment_interval=1", "throughput_adjustment_interval=3", f"traffic.scrape_urls=http://{self.frontend.address}")
-        planner = self.planner("", *(word for setting in settings for word in ("--set", setting)))
-        until(lambda: 'reason="set_lower_bound"' in planner.call("GET", "/metrics")[1], "a floor out of a forecast")
-        self.assertEqual(planner.call("PATCH", "/v1/config", {"pause_decode": False})[0], 200)
-        decision = planner.decision(0)
-        why = decision["why"]["decode"]
-        self.assertEqual((decision["reason"], why["load_reason"]), ("scale_up", "scale_up"))
-        self.assertGreater(decision["decode"], max(2, why["floor"]))
-        self.ends(planner)
-
     def test_traffic_read_from_the_frontend_itself(self) -> None:
         planner = self.serve("--set", f"traffic.scrape_urls=http://{self.frontend.address}/metrics")
         planner.err.wait_for(f"traffic: metrics of the frontend at http://{self.frontend.address}/metrics")

@@ -83,7 +83,8 @@ class Upgrade(unittest.TestCase):
             self.assertEqual((done.returncode, message in done.stderr), (2, True), done.stderr)
 
     def test_the_baseline_dynamo_runs_beside_a_percentile_target(self) -> None:
-        rows = self.result("simulate", "sine", "--minutes", "1", "--seeds", "1", "--baselines", "all", "--set", "ttft_percentile=95")["rows"]
+        rows = self.result("simulate", "sine", "--minutes", "1", "--seeds", "1", "--baselines", "all",
+                           "--set", "ttft_percentile=95")["rows"]
         self.assertIn("dynamo", [row["name"] for row in rows])
 
     def test_simulate_uses_the_recorded_policy_unless_another_is_set(self) -> None:
