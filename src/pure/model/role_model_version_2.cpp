@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/units.hpp"
 #include "model/role_model.hpp"
 
 namespace dynaplan::model {
