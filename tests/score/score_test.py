@@ -67,7 +67,7 @@ class Command(unittest.TestCase):
         page.write_text(page.read_text() + "<!-- tools/score --worth -->\n<!-- end -->\n")
         self.expect(self.folder.score("--worth", "headroom", "loss_cover"), 0, f"loss_cover\t{QUICK}\t0.0\t0.0\t0\n")
         self.assertRegex(page.read_text(), rf"`headroom` \| `{QUICK}` \| -\d+\.\d\d \| -\d+\.\d% \| yes")
-        self.assertRegex(page.read_text(), r"`loss_cover` .* in none of 1 classes")
+        self.assertRegex(page.read_text(), r"`loss_cover` .* no, in 1 class")
         self.expect(self.folder.score("--check"), 1, "and the policy differ in the rule")
         self.expect(self.folder.score("--worth", "luck"), 2, "There is no rule luck")
         (self.folder.path / "tests/score/rules.tsv").write_text("rule\nheadroom\t1\n")

@@ -24,7 +24,7 @@ class Worth(NamedTuple):
 
     @property
     def share_of_bar(self) -> float:
-        return max(-self.attainment / BAR_POINTS, self.cost / BAR_COST_PERCENT, self.broken_bounds)
+        return max(-self.attainment / BAR_POINTS, self.cost / BAR_COST_PERCENT)
 
     @property
     def pays(self) -> bool:
@@ -62,7 +62,6 @@ def summary(rows: list[Worth]) -> str:
     for rule in sorted({row.rule for row in rows}):
         own = sorted(row for row in rows if row.rule == rule)
         most = max(own, key=lambda row: row.share_of_bar)
-        figures = ([f"{most.broken_bounds:+} seeds that break a bound", ""] if most.broken_bounds
-                   else [f"{most.attainment:+.2f}", f"{most.cost:+.1f}%"])
-        lines.append([f"`{rule}`", f"`{most.group}`", *figures, "yes" if most.pays else f"in none of {len(own)} classes"])
+        lines.append([f"`{rule}`", f"`{most.group}`", f"{most.attainment:+.2f}", f"{most.cost:+.1f}%",
+                      "yes" if most.pays else f"no, in {len(own)} {'class' if len(own) == 1 else 'classes'}"])
     return report.markdown(["Without", "Class", "Attainment", "Cost", "The rule pays"], lines)

@@ -24,8 +24,6 @@ std::size_t LoadSeries::steps_in(double seconds) const {
 }
 
 void LoadSeries::add(double load) {
-    const double before = mean(steps_in(level_window_s));
-    jumps_ = size() > 0 && load > before + clear_deviations * noise(load) ? jumps_ + 1 : 0;
     sums_.push_back(sums_.back() + load);
     if (const std::size_t kept = steps_in(kept_s); size() > 2 * kept) {
         sums_.erase(sums_.begin(), sums_.end() - static_cast<std::ptrdiff_t>(kept) - 1);

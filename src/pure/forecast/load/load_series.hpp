@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <vector>
 
+#include "core/archive.hpp"
+
 namespace dynaplan::forecast {
 
 class LoadSeries {
@@ -35,13 +37,11 @@ public:
     [[nodiscard]] double highest() const;
     // The level, or where a steady rise leads within `seconds`. A single jump is not extrapolated.
     [[nodiscard]] double ahead(double seconds, double chance = 0.0) const;
-    // The load jumped up during the last step, so that step understates the new level.
-    [[nodiscard]] bool jumping() const { return jumps_ == 1; }
 
     template <class Archive>
     void archive(Archive& a) {
         double step_s = step_s_;
-        a(step_s, sums_, dispersion_, swing_, jumps_);
+        a(step_s, sums_, dispersion_, swing_, Dropped<std::size_t>{});
         if constexpr (Archive::reading) {
             if (step_s != step_s_ || sums_.empty()) clear();
         }
@@ -63,7 +63,6 @@ private:
     std::vector<double> sums_{0.0};  // cumulative
     Noise dispersion_;
     Noise swing_;
-    std::size_t jumps_ = 0;  // consecutive steps far above the earlier load
 };
 
 }  // namespace dynaplan::forecast

@@ -298,11 +298,7 @@ PerRole<Growth> Pipeline::check_growth(const PerRole<Measurement>& measured, con
         seen.level[Symptom::rejections] = ratio(seen.rejected, seen.requests());
     }
     growth_.run({inputs.data(), roles_.size()}, known ? std::optional{seen} : std::nullopt, config_);
-    return for_roles([&](Role role) {
-        if (const double batch = growth_.take_batch_limit(role); batch > 0.0)
-            state(role).meter.cap_batches(batch);
-        return growth_.of(inputs[role == roles_.front() ? 0 : 1]);
-    });
+    return for_roles([&](Role role) { return growth_.of(inputs[role == roles_.front() ? 0 : 1]); });
 }
 
 Pricing Pipeline::batch_pricing() const {

@@ -28,13 +28,8 @@ Replicas for_forecast(const Facts& facts, const Outlook& outlook) {
 }
 
 Replicas for_demand(const Facts& facts, const Outlook& outlook) {
-    const RoleTick& tick = facts.tick;
     if (!facts.demand.measured) return facts.needed ? Replicas{0} : facts.kept_unmeasured();
-    // An order that blocks the next one has to be right, so it waits one interval for the size of a jump.
-    const bool waits = tick.rules.has(Rule::jump_wait) && facts.demand.jumping && tick.blocks_next_order() &&
-                       !outlook.ordering && !facts.growth.symptom;
-    const Replicas count = std::max(for_forecast(facts, outlook), facts.tuned_minimum());
-    return waits ? std::min(count, tick.counted_replicas) : count;
+    return std::max(for_forecast(facts, outlook), facts.tuned_minimum());
 }
 
 Reason reason_for(Replicas count, const Facts& facts) {

@@ -323,7 +323,6 @@ Demand DemandStage::run(const RoleTick& tick, const TrafficAdvice& traffic,
 
     d.swing = swing(tick);
     d.level_swing = d.swing * std::sqrt(LoadSeries::shortest_level_s / series_.level_s(chance(tick)));
-    d.jumping = series_.jumping();
     d.rps = std::max(0.0, ratio(requests_, requests_s_)) * traffic.request_scale;
     d.error = std::max(error_beyond_noise(d.load, tick), capacity_error * randomness(tick));
     if (const auto gain = fixed_gain(tick.role, config))

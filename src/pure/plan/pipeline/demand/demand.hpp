@@ -37,7 +37,6 @@ struct Demand {
     bool measured = false;
     bool overloaded = false;  // the measured load fills the ready replicas
     bool filling = false;  // the engines have just begun to serve, and read low until their batches are full
-    bool jumping = false;  // the next interval will show the size of a jump
     bool capped = false;   // the engines have recently looked capped by a router
     bool busy = false;     // the engines were, when they were last heard
     double last_heard = 0.0;  // their load then

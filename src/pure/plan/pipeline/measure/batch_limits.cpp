@@ -14,8 +14,7 @@ constexpr double max_report_s = 1.0;        // of that time may come from one re
 constexpr double still_share = 0.95;      // of that time at one batch size means that the batch stands still
 constexpr double validity_factor = 36.0;  // times its evidence; 10 minutes at a limit last 6 hours
 constexpr double max_evidence_s = 600.0;
-constexpr double cap_valid_s = 6000.0;  // finding it again takes a trial, and larger batches end it at once
-constexpr double confirming_s = 15.0;   // at the limit; the top of a batch that varies freely is rarer
+constexpr double confirming_s = 15.0;  // at the limit; the top of a batch that varies freely is rarer
 constexpr double peak_over_mean_sharing = 8.0;  // further prompts of a busy pass, per further one of the mean
 
 }  // namespace
@@ -77,12 +76,6 @@ void BatchLimits::learn(double EngineLimits::*which, double limit, double second
     const double by_evidence =
         validity_factor * std::min(valid_s_ / validity_factor + seconds, max_evidence_s);
     valid_s_ = which == &EngineLimits::sequences ? day_s : std::max(valid_s_, by_evidence);
-}
-
-void BatchLimits::cap(double sequences) {
-    learned_.sequences = sequences;
-    proved_ = true;
-    valid_s_ = std::max(valid_s_, cap_valid_s);
 }
 
 void BatchLimits::close(double elapsed, bool expire) {

@@ -10,8 +10,6 @@ namespace dynaplan::plan::pipeline {
 class BatchLimits {
 public:
     void observe(const PassFacts&, const Backlog& queue, const EngineLimits& card);
-    // A trial has shown that requests wait while the batch stands still at `sequences`.
-    void cap(double sequences);
     // A new engine with the same card has the same limits.
     void inherit(const BatchLimits& other) {
         learned_ = other.learned_;

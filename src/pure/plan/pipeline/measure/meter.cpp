@@ -459,17 +459,6 @@ void Meter::forget(EngineIndex index) {
     if (number_of(index) < engines_.size()) engines_[number_of(index)] = {};
 }
 
-// A limit is no engine's own if one has lately run far larger batches.
-void Meter::cap_batches(double sequences) {
-    const auto refutes = [&](const Engine& e) {
-        return e.batch.peak_sequences() > max_peak_over_limit * sequences;
-    };
-    if (std::ranges::any_of(engines_, refutes)) return;
-    for (Engine& e : engines_) {
-        if (e.working) e.batch.cap(sequences);
-    }
-}
-
 void Meter::resume() {
     dialect_.resume();
     late_ = {};

@@ -73,7 +73,6 @@ public:
     // Someone is known to regulate the requests in flight, so their number tells nothing about the clients.
     void forget_in_flight() { in_flight_ = {}; }
     void forget_clients() { in_flight_.forget_clients(); }
-    void cap_batches(double sequences);
     void set_card(const Capabilities&);
     // Returns the factor by which the new targets change the load of the same work.
     double set_targets(const Targets&, double allowed_misses, double hit_rate, double tokens_per_pass);

@@ -85,8 +85,6 @@ public:
     // Call once per tick, with the measuring interval that it ended.
     void run(Roles, const std::optional<Observation>&, const PlannerConfig&);
     [[nodiscard]] Growth of(const GrowthInput&) const;
-    // The batch that has just turned out to be the role's limit, or 0.
-    [[nodiscard]] double take_batch_limit(Role role) { return std::exchange(batch_limit_[role], 0.0); }
     // The models have seen enough passes to price the work of a lightly loaded fleet.
     [[nodiscard]] bool warmed_up() const { return observed_s_ >= outcome_window_s; }
     [[nodiscard]] double observed_s() const { return observed_s_; }
@@ -169,12 +167,11 @@ private:
     PerRole<LearnedLimit> limit_;
     std::optional<Trial> trial_;
     std::optional<EndedTrial> ended_;
-    double late_s_ = 0.0;          // for how long requests have been late without an explanation
-    double explained_s_ = 0.0;     // until the backlog of the last overload should be gone
-    Levels lasted_s_;              // for how long each symptom has been seen
-    PerRole<double> calm_work_;    // served per second, in the last minute without a symptom
-    bool cured_ = false;           // the symptom of the last trial has gone
-    PerRole<double> batch_limit_;  // within one tick
+    double late_s_ = 0.0;        // for how long requests have been late without an explanation
+    double explained_s_ = 0.0;   // until the backlog of the last overload should be gone
+    Levels lasted_s_;            // for how long each symptom has been seen
+    PerRole<double> calm_work_;  // served per second, in the last minute without a symptom
+    bool cured_ = false;         // the symptom of the last trial has gone
     double observed_s_ = 0.0;
     TimePoint given_back_at_{};  // the replicas of the last trial that did not help
 };

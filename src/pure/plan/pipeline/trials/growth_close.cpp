@@ -167,8 +167,6 @@ void GrowthCheck::learn_limits(Verdict verdict, Roles roles) {
         if (verdict == Verdict::helped || limit_[role].share_at(0.0) >= 1.0 ||
             (late && limit_[role].found_at() > 0.0))
             limit_[role].learn(utilization, r.demand->served, verdict == Verdict::helped);
-        // Batches confirm or refute such a limit by themselves, so it needs no test.
-        if (r.tick->rules.has(Rule::learned_batch_limit)) batch_limit_[role] = trial_->still_batch[role];
     }
     ended_ = {trial_->symptom, roles.front().tick->now};
 }
