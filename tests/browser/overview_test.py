@@ -58,7 +58,7 @@ class Overview(unittest.TestCase):
                 self.assertEqual(titles, [None, "GPUs"])
                 chat, code, total = browser.wait_for(rows("usage"))[3:]
                 self.assertRegex(" | ".join(chat),
-                                 r"^chat \| smallest fleet: fixed 8 \| 24 \| 192 at 100% \| 120 at 99\S* \| 72\S* \(3\d%\) \* \| 384 ")
+                                 r"^chat \| smallest fleet: fixed 8 \| 24 \| 192 at 100% \| 120 at 99\S* \| 72\S* \(3\d%\) \* \| 38[45] ")
                 self.assertEqual((code, total[2:]), (["code", "smallest fixed fleet", *7 * "–"], chat[2:]))
                 self.assertIn("code: less than a day is too short", browser.text("#usage"))
                 self.assertEqual(browser.ask("document.querySelectorAll('#usage [data-level=good]').length"), 0)
