@@ -63,9 +63,10 @@ std::vector<Problem> removed_rule_problems(const PlannerConfig& config) {
     if (config.easy()) return problems;
     if (!config.follows_dynamo()) {
         if (config.policy.algorithm == Algorithm::classic)
-            problems.push_back({"policy.algorithm",
-                                "classic has been removed for optimization_target sla; delete it to use the "
-                                "default policy, or set preset: dynamo"});
+            problems.push_back(
+                {"policy.algorithm",
+                 "classic has been removed for optimization_target sla; delete it to use the "
+                 "default policy, or set preset: dynamo and keep your optimization_target and environment"});
         return problems;
     }
     const std::string needs_default =

@@ -59,7 +59,11 @@ TEST_CASE("policy: values that need the rules of release 0.1.0 are errors") {
     CHECK(load(R"({"policy.algorithm": "classic"})").problems ==
           std::vector<std::string>{
               "--config:1: policy.algorithm: classic has been removed for optimization_target sla; delete "
-              "it to use the default policy, or set preset: dynamo"});
+              "it to use the default policy, or set preset: dynamo and keep your optimization_target and "
+              "environment"});
+    CHECK(load(R"({"load_predictor": "auto"})").problems ==
+          std::vector<std::string>{"--config:1: load_predictor: auto has been removed; delete it to use "
+                                   "constant, or choose arima, kalman or prophet"});
     CHECK(load(R"({"optimization_target": "latency", "policy.algorithm": "classic"})").ok());
     CHECK(load(R"({"preset": "dynamo", "optimization_target": "sla", "policy.algorithm": "classic"})").ok());
     CHECK(
