@@ -14,16 +14,18 @@ from live_programs import until
 
 SETTINGS = {"max_gpu_budget": 6, "scrape.interval_s": 1, "scrape.timeout_s": 20, "load_adjustment_interval": 1,
             "scale_down_window_s": 2, "scale_down_rate": 100, "startup_time_s": 10}
+LONG_WINDOW = {"scale_down_window_s": 900}  # only the budget lowers a count
 
 
 class Scheduler(Models):
-    """`answer` handles the decisions of chat, which has the higher weight."""
+    """`answer` handles the decisions of chat, which has a higher weight than code."""
 
-    def __init__(self, folder, answer, replicas):
+    def __init__(self, folder, answer, replicas, settings):
         self.answer = answer
-        super().__init__(DYNAPLAN, folder, {"chat": 3, "code": 3}, SETTINGS)
-        self.fleets["chat"].scale(replicas)
-        self.configure({}, {"chat": {"weight": 4}})
+        super().__init__(DYNAPLAN, folder, dict.fromkeys(replicas, 3), SETTINGS | settings)
+        for name, count in replicas.items():
+            self.fleets[name].scale(count)
+        self.configure({}, {"chat": {"weight": 4}, "search": {"weight": 100}})
 
     def carry_out(self, name, decision):
         return self.answer(self, decision) if name == "chat" else super().carry_out(name, decision)
@@ -34,9 +36,9 @@ class Scheduler(Models):
 
 
 class Answers(unittest.TestCase):
-    def serve(self, answer, replicas):
+    def serve(self, answer, chat, settings=None, **others):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        scheduler = self.enterContext(Scheduler(folder, answer, replicas))
+        scheduler = self.enterContext(Scheduler(folder, answer, {"chat": chat, "code": 1} | others, settings or {}))
         scheduler.serve()
         scheduler.wait_measured()
         return scheduler
@@ -47,6 +49,17 @@ class Answers(unittest.TestCase):
 
     def test_a_scale_down_without_an_answer_frees_its_gpus(self):
         self.check_code_grows(self.serve(lambda scheduler, decision: scheduler.fleets["chat"].scale(decision["decode"]), 5))
+
+    def test_a_lost_answer_does_not_stop_the_budget_from_taking_more_of_a_reserve(self):
+        scheduler = self.serve(lambda scheduler, decision: scheduler.fleets["chat"].scale(decision["decode"]), 5, LONG_WINDOW)
+        scheduler.fleets["code"].set_rate(20)
+        until(lambda: len(scheduler.fleets["chat"].engines) < 5, "chat gives a replica", WAIT_S)
+        self.check_code_grows(scheduler)
+
+    def test_another_model_gives_its_reserve_while_scale_downs_fail(self):
+        scheduler = self.serve(lambda scheduler, decision: scheduler.fail(decision, "change freeze"), 5,
+                               LONG_WINDOW | {"max_gpu_budget": 10}, search=4)
+        self.check_code_grows(scheduler)
 
     def test_refused_replicas_reserve_no_gpus(self):
         scheduler = self.serve(lambda scheduler, decision: scheduler.fail(decision, "the quota allows 1"), 1)

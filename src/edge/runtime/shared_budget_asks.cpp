@@ -30,6 +30,17 @@ bool is_carried_out(const decision::DecisionRecord& d, const budget::ScopeCounts
            });
 }
 
+// While its scale-downs fail, other deployments give their GPUs in its place.
+bool fails_to_shrink(const budget::ScopeCounts& counts, const Service& service) {
+    const decision::DecisionRecord* last = service.coordinator().current();
+    if (last == nullptr || last->state != DecisionState::failed || !service.failures.holds(service.now()))
+        return false;
+    return std::ranges::any_of(counts.roles(), [&](Role role) {
+        const Replicas running = counts.running(role, service.now());
+        return counts.ordered(role, *last).value_or(running) < running;
+    });
+}
+
 // A write is under way, or its answer was lost and the store has not been read since.
 bool in_doubt(const decision::Coordinator& coordinator) {
     return coordinator.busy() || coordinator.owes_the_store();
@@ -347,8 +358,8 @@ std::optional<budget::Ask> SharedBudget::ask_of(Seat& seat, Part& part) const {
     }
     ask.earlier = std::max(ask.earlier, part.replaced);
     const PlannerConfig& c = planner.config();
-    ask.fixed =
-        c.advisory || planner.paused(Role::prefill) || planner.paused(Role::decode) || !service.leading();
+    ask.fixed = c.advisory || planner.paused(Role::prefill) || planner.paused(Role::decode) ||
+                !service.leading() || fails_to_shrink(counts, service);
     if (const auto& report = service.diagnostics()) {
         const Diagnostics& d = report->diagnostics;
         ask.reason =

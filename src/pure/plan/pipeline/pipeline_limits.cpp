@@ -97,6 +97,8 @@ PerRole<Allocated> Pipeline::allocate(const Wishes& wishes, const TickInput& in,
         own.limited = wishes.limited[role];
         own.needs = needs_of(wishes.facts[role], wishes.recommended[role]);
         own.closed = frozen || uncounted;
+        own.may_supersede = wishes.held[role].cancels && !own.closed &&
+                            wishes.held[role].result.replicas == wishes.facts[role].tick.desired();
         if (uncounted && !frozen)
             own.limited.result = {wishes.facts[role].tick.desired(), Reason::engines_missing};
         return own;
@@ -113,6 +115,7 @@ PerRole<Allocated> Pipeline::allocate_to_roles(PerRole<Allocated> roles, const P
         RolePlan& plan = plans[role];
         plan.wish = plan.target = own.limited.without_budget = own.limited.result.replicas;
         plan.needs = own.needs;
+        if (own.may_supersede) plan.frozen = false;
         if (config_.pools.empty()) continue;
         if (const auto& gpus = in.pools[facts[role].market.pools.front().index].gpus) plan.gpus = gpus;
         plan.gpus = plan.gpus.value_or(Gpus{1});

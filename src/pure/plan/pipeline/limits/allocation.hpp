@@ -20,6 +20,7 @@ struct Allocated {
     Limited limited;
     Needs needs;
     bool closed = false;                // no count may change
+    bool may_supersede = false;         // a limit may change the count of an open decision
     bool cut_by_budget = false;         // or by the maximum
     bool limited_otherwise = false;     // than by the division of max_gpu_budget
     std::vector<ReplicaGroup> groups;   // the role, or each of its pools

@@ -26,14 +26,22 @@ std::optional<Hold> missing_data(const Demand& demand, const RoleTick& tick, con
     return std::nullopt;
 }
 
+bool is_late(const RoleTick& tick) {
+    return tick.now - tick.restraint.since.value_or(tick.now) >= Seconds{longest_own_wait_s};
+}
+
+// The open decision lacks only its answer.
+bool is_carried_out(const RoleTick& tick) {
+    return tick.restraint.closed == Reason::decision_pending && is_late(tick) && tick.desired() == tick.ready;
+}
+
 // Whether `count` may replace the open decision. A scheduler may be down, may have lost its answer, or may
 // answer only when the new replicas are ready.
 bool replaces_open_decision(Replicas count, const RoleTick& tick) {
     if (tick.restraint.closed != Reason::decision_pending) return false;
     const Replicas desired = tick.desired();
-    const bool is_late = tick.now - tick.restraint.since.value_or(tick.now) >= Seconds{longest_own_wait_s};
-    if (count > desired) return is_late || desired <= tick.ready;
-    return count < desired && is_late && desired == tick.ready;
+    if (count > desired) return is_late(tick) || desired <= tick.ready;
+    return count < desired && is_carried_out(tick);
 }
 
 Held held_count(StageResult in, bool ready_suffice, std::optional<Replicas> without_spare,
@@ -82,6 +90,9 @@ Held held_count(StageResult in, bool ready_suffice, std::optional<Replicas> with
         // Replicas that have not started may be taken back.
         const Replicas least = std::max({in.replicas, tick.ready + kept, config.minimum(tick.role)});
         if (least < desired && !blind) return {{least, in.reason}, false, true};
+        // A budget or a maximum, which come later, may still change the count. With pools, equal counts do
+        // not show that a move has ended.
+        if (is_carried_out(tick) && !blind && config.pools.empty()) return {held.result, false, true};
         if (restraint.frozen || in.replicas <= desired) return held;
     }
     const Replicas known = std::min(desired, facts.unheard.enough.value_or(desired));
