@@ -90,9 +90,10 @@ Held held_count(StageResult in, bool ready_suffice, std::optional<Replicas> with
         // Replicas that have not started may be taken back.
         const Replicas least = std::max({in.replicas, tick.ready + kept, config.minimum(tick.role)});
         if (least < desired && !blind) return {{least, in.reason}, false, true};
-        // A budget or a maximum, which come later, may still change the count. With pools, equal counts do
-        // not show that a move has ended.
-        if (is_carried_out(tick) && !blind && config.pools.empty()) return {held.result, false, true};
+        // A budget or a maximum, which come later, may still change the count. With a choice of pools, equal
+        // counts do not show that a move has ended.
+        const bool has_choice = config.pools.size() > roles_in(config.mode).size();
+        if (is_carried_out(tick) && !blind && !has_choice) return {held.result, false, true};
         if (restraint.frozen || in.replicas <= desired) return held;
     }
     const Replicas known = std::min(desired, facts.unheard.enough.value_or(desired));
