@@ -37,12 +37,6 @@ std::vector<Written> resolve(std::span<const NamedValue> given, std::vector<Prob
             problems.push_back({name, std::string{removed_switch_message}});
             continue;
         }
-        if (NamedValue{name, value} == mixed_predictor()) {
-            problems.push_back(
-                {name,
-                 "auto has been removed; delete it to use constant, or choose arima, kalman or prophet"});
-            continue;
-        }
         if (field == nullptr) {
             std::string message = "no such field";
             if (const auto near = nearest_field(name); !near.empty())

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "core/fields/config_field.hpp"
+#include "core/fields/removed_settings.hpp"
 #include "core/printable.hpp"
 #include "core/text.hpp"
 
@@ -153,6 +154,9 @@ std::string_view to_string(FieldType t) {
 }
 
 Result<FieldValue> coerce(const FieldInfo& f, const FieldValue& v) {
+    if (f.name == "load_predictor" && v == mixed_predictor().second)
+        return failure(
+            "auto has been removed; delete it to use constant, or choose arima, kalman or prophet");
     if (std::holds_alternative<std::monostate>(v)) {
         if (f.nullable) return v;
         return failure("must not be null");
