@@ -26,6 +26,8 @@ class Model:
     serving: int = 0
     cordoned: int = 0  # those of them that a drain is about to evict
     on_order: int = 0  # replicas that the planner has asked for, and that have yet to serve
+    unplaced: int = 0  # pods that wait for a node
+    has_served: bool = False  # without that, it has no planner
     stopping: int = 0  # pods in their grace period
     stuck: tuple[str, ...] = ()  # pods that are terminating beyond it, or on a dead node
     spare: int = 0  # as the planner says

@@ -95,10 +95,12 @@ class Properties:
                 self.findings.clear(rule, self.subject(name))
 
     def check_excess(self, look: Look, seconds: float) -> None:
-        """Replicas beyond a budget go, unless the operators keep them."""
+        """Replicas beyond a budget go, unless the operators keep them.
+
+        Nobody gives up a replica for a pod that has neither a node nor a planner to take it back."""
         for scope, gpus in look.budgets.items():
             rule, subject, models = "budgets hold", self.subject(f"the namespace {scope}" if scope else "all models"), look.under(scope)
-            used = sum(model.count * model.gpus for model in models)
+            used = sum((model.count - model.unplaced * (not model.scaled or not model.has_served)) * model.gpus for model in models)
             kept = sum((model.count if model.fixed else model.least) * model.gpus for model in models)
             if used > max(gpus, kept):
                 self.findings.doubt(rule, subject, look.now, seconds, f"{used} GPUs are ordered under a budget of {gpus}")
@@ -132,6 +134,11 @@ class Properties:
                               f"{change.before} replicas became {change.after}, and it has needed {needed} for {NOTICE_S} s")
 
 
+def is_full(model: Model) -> bool:
+    """Its maximum is used up without a spare replica, as by the pods of a dead node."""
+    return model.count >= model.most and not model.spare
+
+
 def compare(findings: Findings, whole: Look, plain: Look, seconds: float) -> None:
     """The same events, with and without kubernetes.whole_nodes.
 
@@ -144,7 +151,7 @@ def compare(findings: Findings, whole: Look, plain: Look, seconds: float) -> Non
                 if theirs.serving - theirs.cordoned < min(ours.serving - ours.cordoned, ours.needed) and theirs.cordoned}
     winners |= plain.pending - whole.pending
     worse = {name: f"{describe(ours)} Without whole_nodes, {theirs.serving} serve."
-             for name, (ours, theirs) in both.items() if ours.short and not theirs.short and not ours.fixed}
+             for name, (ours, theirs) in both.items() if ours.short and not theirs.short and not ours.fixed and not is_full(ours)}
     worse |= dict.fromkeys(whole.pending - plain.pending, "it waits for a node. Without whole_nodes, it runs.")
     for name in (*both, *whole.pending):
         if name in worse and not winners:

@@ -58,6 +58,7 @@ class Stage(contextlib.ExitStack):
                 model.condition = (row.get("conditions") or [{}])[0]
                 self.count(model)
                 model.strained |= model.short
+                model.has_served |= model.serving > 0
             return Look(self.now, {name: copy.copy(model) for name, model in self.models.items()}, dict(self.budgets), self.added_at)
 
     def step(self) -> tuple[list[Change], Look]:
@@ -163,6 +164,7 @@ class ClusterStage(Stage):
         cordoned = {node["metadata"]["name"] for node in self.cluster.objects("Node") if node.get("spec", {}).get("unschedulable")}
         model.cordoned = sum(is_ready(pod) and node_of(pod) in cordoned for pod in living)
         model.on_order = max(0, model.count - model.serving - sum(node_of(pod) in dead_nodes for pod in living))
+        model.unplaced = sum(not node_of(pod) for pod in living)
         model.stuck = tuple(pod["metadata"]["name"] for pod in pods
                             if is_overdue(pod) or (is_terminating(pod) and node_of(pod) in dead_nodes))
         model.stopping = len(pods) - len(living) - len(model.stuck)
