@@ -61,6 +61,21 @@ class Answers(unittest.TestCase):
                                LONG_WINDOW | {"max_gpu_budget": 10}, search=4)
         self.check_code_grows(scheduler)
 
+    def test_a_model_that_is_refused_at_a_restart_keeps_its_gpus(self):
+        journal = self.enterContext(tempfile.TemporaryDirectory())
+        scheduler = self.serve(lambda scheduler, decision: None, 3, LONG_WINDOW | {"journal.dir": journal})
+        until(lambda: scheduler.planner.call("GET", "/v1/deployments")[1]["budget"]["settled"], "the budget is divided", WAIT_S)
+        scheduler.fleets["code"].set_rate(20)
+        until(lambda: len(scheduler.fleets["code"].engines) > 1, "code grows", WAIT_S)
+        self.assertEqual(scheduler.planner.stop(), 0)
+        scheduler.configure({}, {"chat": {"itl": "fast"}})
+        scheduler.fleets["code"].set_rate(120)
+        scheduler.serve("--skip-invalid-deployments")
+        until(lambda: "GpuBudget" in str(scheduler.rows().get("code")) and len(scheduler.fleets["code"].engines) > 2,
+              "the budget binds", WAIT_S)
+        self.assertEqual(len(scheduler.fleets["code"].engines), 3)
+        until(lambda: "6 of 6 GPUs are in use" in scheduler.run("status").stdout, "status counts them", WAIT_S, every_s=0.5)
+
     def test_refused_replicas_reserve_no_gpus(self):
         scheduler = self.serve(lambda scheduler, decision: scheduler.fail(decision, "the quota allows 1"), 1)
         scheduler.fleets["chat"].set_rate(90)

@@ -135,6 +135,8 @@ struct ModelRecord {
     std::shared_ptr<const Handover> handover{};     // from a stop until the next start
     WorkloadGpus gpus{};
     std::optional<UnplannedGpus> unplanned{};
+    Gpus last_held{};  // of the shared budget, when its planner last ran. Only if it scales no Kubernetes
+                       // object.
     std::int64_t order = 0;  // among the entries of the file; 0 until it is first admitted
 
     // What is shown. conclude() sets these.

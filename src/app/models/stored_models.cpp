@@ -9,7 +9,8 @@
 namespace dynaplan::app {
 namespace {
 
-constexpr std::int64_t stored_models_version = 1;
+constexpr std::int64_t stored_models_version = 2;  // version 1 has no `gpus`
+constexpr double most_stored_gpus = 1e9;
 
 void write_texts(wire::JsonWriter& w, std::string_view key, const std::vector<std::string>& texts) {
     w.key(key).begin_array();
@@ -34,6 +35,8 @@ ModelRecord stored_record(const nlohmann::json& item) {
                        item.at("objects").get<Texts>()};
     record.has_run = true;
     record.was_scaled = item.at("was_scaled").get<bool>();
+    record.last_held =
+        Gpus{static_cast<std::int64_t>(std::clamp(item.value("gpus", 0.0), 0.0, most_stored_gpus))};
     record.stopped_at = stored_time(item, "stopped_at");
     if (const auto at = stored_time(item, "removed_at"))
         record.removal = {*at, item.at("cause").get<std::string>(), item.at("intended").get<bool>(),
@@ -53,6 +56,7 @@ std::string stored_models_json(const ModelTable::Records& records) {
         w.member("namespace", record.name_space).member("was_scaled", record.was_scaled);
         write_texts(w, "workloads", record.workloads);
         write_texts(w, "objects", record.objects);
+        if (record.last_held > Gpus{0}) w.member("gpus", record.last_held.count());
         if (record.stopped_at) w.member("stopped_at", unix_seconds(*record.stopped_at));
         if (record.removal) {
             w.member("removed_at", unix_seconds(record.removal->at)).member("cause", record.removal->cause);
@@ -67,7 +71,7 @@ std::string stored_models_json(const ModelTable::Records& records) {
 std::optional<std::vector<ModelRecord>> parse_stored_models(std::string_view text) {
     try {
         const nlohmann::json root = nlohmann::json::parse(text);
-        if (root.at("version") != stored_models_version) return std::nullopt;
+        if (root.at("version") != 1 && root.at("version") != stored_models_version) return std::nullopt;
         std::vector<ModelRecord> records;
         for (const nlohmann::json& item : root.at("models")) records.push_back(stored_record(item));
         return records;

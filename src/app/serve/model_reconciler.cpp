@@ -101,6 +101,7 @@ void ModelReconciler::tick() {
             enqueue(deployment->name());
     }
     if (parts_.labels != nullptr) watch_labels(*parts_.labels);
+    note_held_gpus();
     if (std::exchange(records_changed_, false)) reader_.store_records(stored_models_json(table.records()));
     if (!file_is_kept_ && !in_round_ && table.file_is_in_force()) {
         file_is_kept_ = true;
@@ -257,6 +258,19 @@ void ModelReconciler::report_problem(const ModelRecord& record) {
     if (!stopped.empty())
         spdlog::error("{}: stopped, because its previous config cannot run either: {}",
                       record.name.empty() ? "the planner" : record.name, stopped);
+}
+
+void ModelReconciler::note_held_gpus() {
+    if (parts_.budget == nullptr) return;
+    const budget::Arbiter& arbiter = parts_.budget->shared().arbiter();
+    if (!arbiter.settled()) return;
+    const std::vector<std::string>& names = arbiter.config().names;
+    for (std::size_t seat = 0; seat < names.size(); ++seat) {
+        ModelRecord* record = parts_.table.find(names[seat]);
+        if (record == nullptr || !record->running || !record->objects.empty()) continue;
+        const Gpus held = arbiter.held(static_cast<std::int64_t>(seat));
+        if (std::exchange(record->last_held, held) != held) records_changed_ = true;
+    }
 }
 
 void ModelReconciler::seat_models(bool with_minimums) {

@@ -86,6 +86,7 @@ private:
     void report_removal(const ModelRecord&) const;
     void report_problem(const ModelRecord&);
     void seat_models(bool with_minimums);
+    void note_held_gpus();
 
     void enqueue(const std::string& name);
     void work_soon();

@@ -89,6 +89,9 @@ bool UnplannedPods::update(ModelTable& table) {
             if (!watch->pods && std::chrono::steady_clock::now() < watch->opened_at + first_list_wait)
                 held->is_known = false;
         }
+        // Without pods to count, the replicas that its planner last had are taken to run on.
+        if (record.objects.empty() && !record.running && is_unplanned(record))
+            held = {.gpus = record.last_held};
         if (held && held->is_known && held->gpus == Gpus{0}) held.reset();
         changed = std::exchange(record.unplanned, held) != held || changed;
     }
