@@ -126,7 +126,7 @@ class History(unittest.TestCase):
             browser.picture(PICTURES / "history.png", whole_page=True)
 
             box = browser.ask(f"{CHART}.scrollIntoView(), {CHART}.getBoundingClientRect().toJSON()")
-            browser.drag(box["x"] + 100, box["y"] + 120, box["x"] + 250)
+            browser.drag(box["x"] + 100, box["y"] + 120, box["x"] + 200)
             browser.wait_for(ROWS, lambda rows: 0 < len(rows) < count / 4)
             browser.ask("document.forms[0].elements.unzoom.click()")
             browser.wait_for(ROWS, lambda rows: len(rows) > count / 2)
