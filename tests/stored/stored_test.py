@@ -434,7 +434,8 @@ class Serve(WithCopy):
         for name, learned in PACKED.items():
             with self.subTest(name):
                 last = self.unpack(name)[-1]
-                planner = self.serve(name)
+                # In this one, a pool has just replaced another, so the next tick begins to learn the pass times anew.
+                planner = self.serve(name, **({"load_adjustment_interval": 20} if name == "v10-pipeline-8/pools-agg" else {}))
                 if "traffic" in json.loads((HERE / name / "planner.json").read_text()):
                     self.assert_forecast_has_a_history(planner)
                 stored = self.stored_decisions(f"{name}/decisions")
