@@ -115,10 +115,10 @@ private:
         // stays in force. Without a predecessor it gets no limit, which could make it scale down.
         std::optional<TimePoint> learns_until;
         bool has_predecessor = false;
-        bool may_be_renamed = false;  // until `learns_until`
-        Gpus earlier_limit{};         // before the last regroup
-        bool deferred = false;        // its last proposal, for a higher limit
-        bool is_settling = false;     // its last proposal had to wait for the counts
+        bool may_be_renamed = false;           // until `learns_until`
+        Gpus earlier_limit{};                  // before the last regroup
+        std::optional<TimePoint> deferred_at;  // its last proposal, for a higher limit
+        bool is_settling = false;              // its last proposal had to wait for the counts
         double rps_per_gpu = 1.0;
         Leader leader = Leader::unknown;
         std::set<std::string> takers;  // who got its GPUs, while it has less than it wants

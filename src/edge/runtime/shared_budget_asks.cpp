@@ -258,7 +258,10 @@ void SharedBudget::tell_unplanned(std::size_t member) {
 // unused, the next tick orders all of it instead.
 bool SharedBudget::awaits_higher_limit(std::size_t member, const std::vector<Gpus>& targets) {
     Seat& seat = seats_[member];
-    if (std::exchange(seat.deferred, false) || !arbiter_.settled() || !seat.told) return false;
+    // An order waits only once. If the next ticks have not repeated it, a later one is another order.
+    const Seconds next_ticks = 2.0 * seat.member.service->planner().config().load_adjustment_interval;
+    const bool has_waited = std::exchange(seat.deferred_at, std::nullopt) >= now() - next_ticks;
+    if (has_waited || !arbiter_.settled() || !seat.told) return false;
     std::vector<budget::Ask> asks;
     bool is_cut = false;
     for (std::size_t k = 0; k < seat.parts.size(); ++k) {
@@ -273,8 +276,10 @@ bool SharedBudget::awaits_higher_limit(std::size_t member, const std::vector<Gpu
     const auto number = static_cast<std::int64_t>(member);
     const budget::Grants before = arbiter_.parts(number);
     tell(member, asks);
-    return seat.deferred = !std::ranges::equal(arbiter_.parts(number), before, std::less_equal{},
-                                               &budget::Grant::limit, &budget::Grant::limit);
+    if (!std::ranges::equal(arbiter_.parts(number), before, std::less_equal{}, &budget::Grant::limit,
+                            &budget::Grant::limit))
+        seat.deferred_at = now();
+    return seat.deferred_at.has_value();
 }
 
 bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
