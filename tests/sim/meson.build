@@ -82,6 +82,6 @@ operations_test_units = custom_target(command: unify, output: units.format('oper
   input: files('operations/cluster.cpp', 'operations/operations_test.cpp', 'operations/process.cpp',
     'operations/unknown_load_test.cpp'))
 operations_test = executable('operations_test', operations_test_units,
-  dependencies: [app_dep, sim_dep, test_dep])
+  dependencies: [app_dep, unattended_dep, test_dep])
 test('operations', operations_test, env: {'OPERATIONS_SEEDS': sanitized ? '8' : '200'}, suite: 'sim', timeout: 300)
 test('operations, many seeds', operations_test, env: {'OPERATIONS_SEEDS': sanitized ? '50' : '1000'}, suite: ['sim', 'long', 'long-liveness'], timeout: 1800)

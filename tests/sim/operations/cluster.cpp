@@ -6,50 +6,56 @@
 
 #include <fmt/format.h>
 
+#include "sim/histogram.hpp"
+#include "sim/unattended/engines.hpp"
 #include "wire/base/json_writer.hpp"
 
 namespace dynaplan::operations {
 
 namespace {
 
-constexpr double isl = 1000.0;
-constexpr double osl = 200.0;
-constexpr double fixed_s = 8e-3;  // of a pass on 1 GPU
-constexpr double prompt_s = isl * 2e-5;
-constexpr double decode_s = 2e-4;
-constexpr double request_s = osl * decode_s + prompt_s;  // of all passes of one request
-constexpr auto slots = static_cast<double>(batch_slots);
-constexpr double unit_rps = (1.0 - fixed_s / itl_s) / request_s;
-constexpr double patience_s = 5.0;
+// An idle replica with 1 GPU.
+unattended::Deployment deployment_of(std::uint64_t seed) {
+    unattended::Deployment d = unattended::plain_deployment(seed);
+    d.itl_s = itl_s;
+    d.isl = isl;
+    d.osl = osl;
+    d.slots = batch_slots;
+    d.patience_s = 5.0;
+    d.peak_rate = 0.0;
+    return d;
+}
 
 double speed_of(const Pod& pod) { return static_cast<double>(pod.version.gpus); }
-
-double most_rps(const Pod& pod) { return speed_of(pod) * slots / (osl * fixed_s + slots * request_s); }
-
-// The batch grows only by the requests that start, and shrinks only by those that have had their tokens.
-void run(Pod& pod, double arrivals, double seconds) {
-    constexpr int steps = 20;
-    constexpr double most_prompt_share =
-        0.9;  // of the time; the chunks of prompts share passes with the batch
-    const double gpu_s = speed_of(pod) * seconds / steps;
-    for (int i = 0; i < steps; ++i) {
-        pod.queue += arrivals / steps;
-        const double started = std::min({pod.queue, slots - pod.batch, most_prompt_share * gpu_s / prompt_s});
-        pod.queue -= started;
-        pod.batch += started;
-        const double passes = (gpu_s - started * prompt_s) / (fixed_s + pod.batch * decode_s);
-        const double busy_share = std::min(1.0, pod.batch);
-        pod.done.passes += busy_share * passes;
-        pod.done.seconds += busy_share * seconds / steps;
-        pod.done.requests += started;
-        pod.done.decodes += pod.batch * passes;
-        pod.batch -= pod.batch * passes / osl;
-    }
-}
 
 bool is_active(const Pod& pod) { return !pod.foreign && !pod.gone_at; }
 
 }  // namespace
+
+// A pool of the fluid fleet with one replica.
+class Engine {
+public:
+    Engine(double speed, double step_s, std::uint64_t seed)
+        : replica_{deployment_of(seed),
+                   {.config = {"", Role::decode}, .slowness = 1.0 / speed, .initial = 1},
+                   events_,
+                   step_s} {}
+
+    void serve(Pod& pod, double waiting, double arrivals) {
+        events_.clear();
+        replica_.set_queue(waiting);
+        unattended::Served served = replica_.serve(arrivals, HUGE_VAL);
+        replica_.scrape(served, unread_itl_, false);
+        pod.done = std::get<FpmArrived>(events_.back()).totals.value();
+        pod.batch = replica_.running();
+        pod.queue = replica_.queue();
+    }
+
+private:
+    std::vector<EventBody> events_;
+    unattended::Engines replica_;
+    LatencyHistogram unread_itl_ = sim::empty_histogram({});
+};
 
 void Model::update(Version next) {
     previous = std::exchange(version, next);
@@ -136,21 +142,21 @@ double Model::dispatch() {
 }
 
 void Model::serve(double seconds, sim::Random& random) {
-    double most = 0.0;
-    for (const Pod& pod : pods) most += in_service(pod) ? most_rps(pod) : 0.0;
+    static const double unit_rps = deployment_of(0).capacity(Role::decode);
+    const double all = capacity();
     const double arrivals = load * unit_rps * seconds;
     const double arrived = std::max(0.0, arrivals + std::sqrt(arrivals) * random.normal()) + dispatch();
     const double waiting = std::exchange(queue, 0.0);
     for (Pod& pod : pods) {
-        pod.done = {};
         if (!in_service(pod)) {
+            pod.engine.reset();
+            pod.done = {};
             pod.batch = pod.queue = 0.0;
             continue;
         }
-        const double share = most_rps(pod) / most;
-        pod.queue = share * waiting;
-        run(pod, share * arrived, seconds);
-        pod.queue = std::min(pod.queue, patience_s * most_rps(pod));
+        if (!pod.engine) pod.engine = std::make_shared<Engine>(speed_of(pod), seconds, random.bits());
+        const double share = speed_of(pod) / all;
+        pod.engine->serve(pod, share * waiting, share * arrived);
         queue += pod.queue;
     }
 }
@@ -223,28 +229,6 @@ std::vector<wire::Pod> Model::selected_pods(double now) const {
         if (!pod.ready && !pod.gone_at && now >= pod.ready_at) seen.obstacle = {"CrashLoopBackOff", ""};
     }
     return selected;
-}
-
-FpmArrived report_of(const Pod& pod, const PassTotals& since_last_page, std::int64_t counter,
-                     sim::Random& random) {
-    ForwardPass mean;
-    mean.counter_id = counter;
-    PassTotals totals = since_last_page;
-    if (const double passes = totals.passes; passes > 0.0) {
-        const double batch = totals.decodes / passes;
-        const double moment = std::round(pod.batch + std::sqrt(pod.batch) * random.normal());
-        totals.prompt_tokens = totals.requests * isl;
-        totals.kv_tokens = totals.decodes * (isl + osl / 2.0);
-        totals.running = pod.queue >= 1.0 ? slots : std::clamp(moment, 0.0, slots);
-        mean.wall_time = totals.seconds / passes;
-        mean.scheduled.num_prefill_requests = 1;
-        mean.scheduled.sum_prefill_tokens = std::max(1LL, std::llround(totals.prompt_tokens / passes));
-        mean.scheduled.num_decode_requests = std::max(1LL, std::llround(batch));
-        mean.scheduled.sum_decode_kv_tokens = std::llround(totals.kv_tokens / passes);
-    }
-    mean.queued.num_prefill_requests = std::llround(pod.queue);
-    mean.queued.sum_prefill_tokens = std::llround(std::round(pod.queue) * isl);
-    return {Role::decode, {1, pod.name, 0, mean}, totals};
 }
 
 }  // namespace dynaplan::operations

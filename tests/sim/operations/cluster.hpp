@@ -1,9 +1,11 @@
 // A model on Kubernetes in virtual time: a Deployment with its controller, its pods, and the Service in
-// front. Requests are a fluid. There is always a free node, so a pod has one as soon as it is created.
+// front. The engines are those of the fluid fleet. There is always a free node, so a pod has one as soon as
+// it is created.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +18,8 @@
 namespace dynaplan::operations {
 
 inline constexpr double itl_s = 0.05;
+inline constexpr double isl = 1000.0;
+inline constexpr double osl = 200.0;
 inline constexpr std::int64_t batch_slots = 256;
 
 // A pod template. A replica with twice the GPUs is twice as fast.
@@ -26,6 +30,8 @@ struct Version {
     auto operator<=>(const Version&) const = default;
 };
 
+class Engine;
+
 struct Pod {
     std::string name;
     Version version;
@@ -34,6 +40,7 @@ struct Pod {
     double crashes_until = 0.0;
     bool foreign = false;  // of a canary, or of the other side of blue/green
     bool ready = false;
+    std::shared_ptr<Engine> engine{};  // while it is in service
     double batch = 0.0;
     double queue = 0.0;
     PassTotals done{};  // in the last call of serve()
@@ -80,6 +87,7 @@ struct Model {
     void set_foreign_pods(std::int64_t count, double now);
     // The controller and the kubelet.
     void reconcile(double now);
+    // Each call has the same length.
     void serve(double seconds, sim::Random&);
 
     [[nodiscard]] bool in_service(const Pod& pod) const { return pod.serves() && (pod.foreign || !switched); }
@@ -98,8 +106,5 @@ private:
     void terminate(Pod&, double now) const;
     [[nodiscard]] double dispatch();
 };
-
-// What the scrape of an engine shows.
-FpmArrived report_of(const Pod&, const PassTotals& since_last_page, std::int64_t counter, sim::Random&);
 
 }  // namespace dynaplan::operations

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "app/usage/usage_rates.hpp"
+#include "sim/unattended/engines.hpp"
 #include "wire/kube/workload.hpp"
 
 namespace dynaplan::operations {
@@ -120,9 +121,10 @@ bool ModelPlanner::scrape(const Pod& pod) {
         return false;
     }
     if (!std::exchange(engine.joined, true)) service.take(EngineJoined{Role::decode, {pod.name, 0}, {}});
-    for (const auto sum :
-         {&PassTotals::passes, &PassTotals::seconds, &PassTotals::requests, &PassTotals::decodes})
+    for (const auto sum : {&PassTotals::passes, &PassTotals::seconds, &PassTotals::requests,
+                           &PassTotals::prompt_tokens, &PassTotals::decodes, &PassTotals::kv_tokens})
         engine.unread.*sum += pod.done.*sum;
+    engine.unread.running = pod.done.running;
     const bool late = pod.queue >= 1.0 && engine.pages > 0 && now < engine.read_at + model_.page_delay_s;
     if (late || model_.pages_blocked) {
         engine.conduct.note_failure(traffic::ScrapeResult::timeout, Seconds{now});
@@ -130,7 +132,8 @@ bool ModelPlanner::scrape(const Pod& pod) {
     }
     engine.read_at = now;
     engine.conduct.note_page(pod.batch >= 1.0, Seconds{now});
-    service.take(report_of(pod, std::exchange(engine.unread, {}), ++engine.pages, world_.noise));
+    service.take(unattended::report_of(Role::decode, pod.name, ++engine.pages,
+                                       std::exchange(engine.unread, {}), std::round(pod.queue), isl));
     return true;
 }
 

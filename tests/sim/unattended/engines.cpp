@@ -31,11 +31,29 @@ sim::Random noise_of(const Deployment& deployment, const PoolConfig& pool) {
 
 }  // namespace
 
-Engines::Engines(const Deployment& deployment, const Pool& pool, std::vector<EventBody>& out)
+FpmArrived report_of(Role role, const std::string& id, std::int64_t counter, const PassTotals& t,
+                     double queued, double isl) {
+    ForwardPass mean;
+    mean.counter_id = counter;
+    if (t.passes > 0.0) {
+        mean.wall_time = t.seconds / t.passes;
+        mean.scheduled.sum_prefill_tokens = whole(t.prompt_tokens / t.passes);
+        mean.scheduled.num_prefill_requests = t.prompt_tokens > 0.0 ? whole(t.requests / t.passes) : 0;
+        mean.scheduled.num_decode_requests = whole(t.decodes / t.passes);
+        mean.scheduled.sum_decode_kv_tokens = whole(t.kv_tokens / t.passes);
+    }
+    mean.queued.num_prefill_requests = whole(queued);
+    mean.queued.sum_prefill_tokens = whole(queued * isl);
+    return {role, {1, id, 0, mean}, t};
+}
+
+Engines::Engines(const Deployment& deployment, const Pool& pool, std::vector<EventBody>& out,
+                 double step_length_s)
     : pool_{pool},
       p_{deployment.in_pool(pool)},
       role_{pool.config.role},
       speed_{p_.speed[role_]},
+      step_s_{step_length_s},
       out_{out},
       noise_{noise_of(deployment, pool.config)},
       startups_{noise_.fork(1)} {
@@ -50,17 +68,17 @@ Engines::Engines(const Deployment& deployment, const Pool& pool, std::vector<Eve
 
 // The requests that one engine finishes in a step. Below a batch of 1, it idles in between.
 double Engines::finishing(double batch, double started) const {
-    return batch * (step_s - batch_prompts_s() - speed_.prompt_s * started) /
+    return batch * (step_s_ - batch_prompts_s() - speed_.prompt_s * started) /
            (p_.osl * (fixed_s() + speed_.request_s * std::max(batch, 1.0)));
 }
 
 double Engines::room(double batch) const {
-    if (role_ == Role::prefill) return working_ * p_.capacity(role_) * step_s;
+    if (role_ == Role::prefill) return working_ * p_.capacity(role_) * step_s_;
     batch = std::min(batch, p_.slots) - batch_each();
     const double without_prompts = finishing(batch, 0.0);
     const double each =
-        (batch - batch_ + without_prompts) / (1.0 + without_prompts * speed_.prompt_s / step_s);
-    const double most = speed_.prompt_s > 0.0 ? most_prompt_share * step_s / speed_.prompt_s : HUGE_VAL;
+        (batch - batch_ + without_prompts) / (1.0 + without_prompts * speed_.prompt_s / step_s_);
+    const double most = speed_.prompt_s > 0.0 ? most_prompt_share * step_s_ / speed_.prompt_s : HUGE_VAL;
     return working_ * std::clamp(each, 0.0, most);
 }
 
@@ -69,16 +87,16 @@ Served Engines::serve(double arrivals, double limit) {
     const double most = room(p_.slots);
     s.started = std::min(queue_ + arrivals, most);
     queue_ += arrivals - s.started;
-    s.gave_up = std::max(0.0, queue_ - most * p_.patience_s / step_s);
+    s.gave_up = std::max(0.0, queue_ - most * p_.patience_s / step_s_);
     queue_ -= s.gave_up;
     limit_ = std::min(limit, p_.slots);
     if (working_ <= 0.0) return s;
 
     const double started = s.started / working_;
-    s.ttft_s = queue_ > 0.0 ? queue_ / most * step_s : 0.0;
+    s.ttft_s = queue_ > 0.0 ? queue_ / most * step_s_ : 0.0;
     if (role_ == Role::prefill) {
         const PassTotals t = prefill_totals(started);
-        if (t.passes > 0.0) s.ttft_s += t.seconds / t.passes * (1.0 + t.seconds / step_s);
+        if (t.passes > 0.0) s.ttft_s += t.seconds / t.passes * (1.0 + t.seconds / step_s_);
         return s;
     }
     // The new batch x solves x + finishing(x) = held.
@@ -87,7 +105,7 @@ Served Engines::serve(double arrivals, double limit) {
     if (batch_ > 1.0) {
         const double a = speed_.request_s;
         const double b =
-            fixed_s() + (step_s - batch_prompts_s() - speed_.prompt_s * started) / p_.osl - held * a;
+            fixed_s() + (step_s_ - batch_prompts_s() - speed_.prompt_s * started) / p_.osl - held * a;
         batch_ = (std::sqrt(b * b + 4.0 * a * held * fixed_s()) - b) / (2.0 * a);
     }
     if (batch_ < empty_batch) batch_ = 0.0;
@@ -99,17 +117,17 @@ Served Engines::serve(double arrivals, double limit) {
 // Prompts share passes more often as the engine gets busy, until passes are full.
 PassTotals Engines::prefill_totals(double started) const {
     if (started <= 0.0) return {};
-    const double work = started * speed_.prompt_s / step_s;
-    const double prompts =
-        std::min(pass_tokens / p_.isl,
-                 std::max(1.0 + work * work, started * speed_.fixed_s / step_s / std::max(1.0 - work, 1e-9)));
+    const double work = started * speed_.prompt_s / step_s_;
+    const double prompts = std::min(
+        pass_tokens / p_.isl,
+        std::max(1.0 + work * work, started * speed_.fixed_s / step_s_ / std::max(1.0 - work, 1e-9)));
     const double passes = started / prompts;
-    const double seconds = std::min(step_s, passes * speed_.fixed_s + work * step_s);
+    const double seconds = std::min(step_s_, passes * speed_.fixed_s + work * step_s_);
     return {.passes = passes,
             .seconds = seconds,
             .requests = started,
             .prompt_tokens = started * p_.isl,
-            .running = prompts * seconds / step_s};
+            .running = prompts * seconds / step_s_};
 }
 
 PassTotals Engines::decode_totals(double started, double batch) const {
@@ -128,9 +146,9 @@ PassTotals Engines::decode_totals(double started, double batch) const {
 PassTotals Engines::mixed_totals(double started, double share) const {
     const double batch = share * (batch_ + batch_each());
     const double prompts_s =
-        std::min(share * (started * speed_.prompt_s + batch_prompts_s()), most_prompt_share * step_s);
+        std::min(share * (started * speed_.prompt_s + batch_prompts_s()), most_prompt_share * step_s_);
     const double decodes =
-        batch * (step_s - prompts_s) / (speed_.fixed_s + speed_.request_s * std::max(batch, 1.0));
+        batch * (step_s_ - prompts_s) / (speed_.fixed_s + speed_.request_s * std::max(batch, 1.0));
     const double passes = decodes / std::max(batch, 1.0);
     const double context = std::lerp(p_.isl + p_.osl / 2.0, held_batch_.isl + held_batch_.osl / 2.0,
                                      batch_each() / (batch_ + batch_each()));
@@ -204,19 +222,7 @@ void Engines::scrape(Served& served, LatencyHistogram& itl, bool health_check) {
 }
 
 void Engines::send(Engine& engine, const PassTotals& t, double queued) {
-    if (!p_.scraped) return;
-    ForwardPass mean;
-    mean.counter_id = ++engine.scrapes;
-    if (t.passes > 0.0) {
-        mean.wall_time = t.seconds / t.passes;
-        mean.scheduled.sum_prefill_tokens = whole(t.prompt_tokens / t.passes);
-        mean.scheduled.num_prefill_requests = t.prompt_tokens > 0.0 ? whole(t.requests / t.passes) : 0;
-        mean.scheduled.num_decode_requests = whole(t.decodes / t.passes);
-        mean.scheduled.sum_decode_kv_tokens = whole(t.kv_tokens / t.passes);
-    }
-    mean.queued.num_prefill_requests = whole(queued);
-    mean.queued.sum_prefill_tokens = whole(queued * p_.isl);
-    out_.emplace_back(FpmArrived{role_, {1, engine.id, 0, mean}, t});
+    if (p_.scraped) out_.emplace_back(report_of(role_, engine.id, ++engine.scrapes, t, queued, p_.isl));
 }
 
 EngineJoined Engines::joined(const Engine& engine) const {

@@ -35,10 +35,14 @@ struct PlacedReplicas {
     std::int64_t terminating = 0;
 };
 
+// What a scrape shows of an engine with these totals, and `queued` prompts of `isl` tokens.
+FpmArrived report_of(Role, const std::string& id, std::int64_t counter, const PassTotals&, double queued,
+                     double isl);
+
 class Engines {
 public:
     // Events are appended to `out`, without a time.
-    Engines(const Deployment&, const Pool&, std::vector<EventBody>& out);
+    Engines(const Deployment&, const Pool&, std::vector<EventBody>& out, double step_length_s = step_s);
 
     // The requests that can start in the next step if a decode engine runs at most `batch`.
     [[nodiscard]] double room(double batch) const;
@@ -118,6 +122,7 @@ private:
     Deployment p_;  // as in this pool
     Role role_;
     Speed speed_;
+    double step_s_;
     std::vector<EventBody>& out_;
     sim::Random noise_;
     sim::Random startups_;
