@@ -191,7 +191,7 @@ private:
     [[nodiscard]] RolePlan plan_of(Role, const Restraint&) const;
     [[nodiscard]] std::optional<ScheduleResult> scheduled_maximum(Role) const;
     void record_limits(const PerRole<RolePlan>&, TickResult&);
-    void repeat_overdue_steps(const PerRole<RolePlan>&, TickResult&);
+    void write_off_at_limits(const PerRole<RolePlan>&, TickResult&);
     void report(const Agenda::Due&, DiagnosticsReport);
     [[nodiscard]] bool at_zero() const;
     void assign_pool(Role, EngineIndex, const std::string& worker_id);

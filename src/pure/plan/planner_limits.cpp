@@ -19,6 +19,8 @@ void explain(Role role, const RolePlan& plan, Reason reason, TickResult& result)
     if (why->stages) why->stages->limit = {plan.target, reason};
 }
 
+bool is_refused(const RolePlan& plan) { return plan.target == plan.current && plan.wish > plan.current; }
+
 // The next step waits for the replicas of the last one.
 bool awaits_last_step(Role role, const RolePlan& plan, const TickResult& result) {
     const std::optional<RoleWhy>& why = result.why.role[role];
@@ -109,20 +111,14 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
     for (const Role role : all_roles) {
         const RolePlan& plan = plans[role];
         const bool stays = plan.target == plan.current;
-        const bool refused = stays && plan.wish > plan.current;
         std::optional<Reason> hold = stays ? plan.limited_by : std::nullopt;
-        if (refused && !hold && !config().follows_dynamo()) hold = Reason::budget_capped;
+        if (is_refused(plan) && !hold && !config().follows_dynamo()) hold = Reason::budget_capped;
         if (pipeline_ && !hold && awaits_last_step(role, plan, result)) hold = Reason::step_capped;
         guard_.limited(role, hold, now_);
-        if (hold == Reason::maximum_applied && plan.counted) guard_.fleet(role).write_off_unavailable(now_);
         if (const auto most = maximum(role);
             most && result.without_budget[role] > most && config().pools.empty())
             result.without_budget[role] = most;
         if (auto& why = result.why.role[role]) why->maximum = maximum(role);
-        for (const Role each : all_roles) {  // the other role's lost replicas hold GPUs too
-            if (refused && plans[each].counted && (each == role || pipeline_))
-                guard_.fleet(each).write_off_unavailable(now_);
-        }
         if (!plan.limited_by) continue;
         limited = true;
         target[role] = stays && config().policy.equal_decision == EqualDecision::suppress
@@ -145,18 +141,24 @@ void Planner::record_limits(const PerRole<RolePlan>& plans, TickResult& result) 
         result.scale_to = first.target == first.current ? std::nullopt : std::optional{target};
 }
 
-// Without an inventory, replicas that someone has removed look late or lost. The other limits write them off,
-// and the next tick orders again. This limit would then start from the ready replicas, and take back those
-// that are only late, so the order is repeated at once.
-void Planner::repeat_overdue_steps(const PerRole<RolePlan>& plans, TickResult& result) {
-    if (!pipeline_ || result.scale_to) return;
+// Without an inventory, replicas that someone has removed look late or lost. If they keep a role at a limit,
+// they are written off before their deadline, so that they can be ordered again.
+void Planner::write_off_at_limits(const PerRole<RolePlan>& plans, TickResult& result) {
+    const bool orders = result.scale_to.has_value();
     for (const Role role : all_roles) {
         const RolePlan& plan = plans[role];
-        if (!plan.counted || fleet(role).inventory().expected || !awaits_last_step(role, plan, result))
-            continue;
-        if (fleet(role).overdue(now_) + fleet(role).lost() == Replicas{0}) continue;
+        // Those of one role also hold the GPUs that the other lacks.
+        const bool is_full =
+            is_refused(plan) ||
+            (pipeline_ && is_refused(role == Role::prefill ? plans.decode : plans.prefill)) ||
+            (plan.target == plan.current && plan.limited_by == Reason::maximum_applied);
+        const bool awaits_step = pipeline_ && !orders && !is_full && !fleet(role).inventory().expected &&
+                                 awaits_last_step(role, plan, result) &&
+                                 fleet(role).overdue(now_) + fleet(role).lost() > Replicas{0};
+        if (!plan.counted || (!is_full && !awaits_step)) continue;
         guard_.fleet(role).write_off_unavailable(now_);
-        if (guard_.expected(role) == plan.current) continue;
+        if (!awaits_step || guard_.expected(role) == plan.current) continue;
+        // The next step would start from the ready replicas, and take back those that are only late.
         result.scale_to = result.scale_to.value_or(ScalingTarget{});
         (*result.scale_to)[role] = plan.current;
         result.reason = Reason::step_capped;

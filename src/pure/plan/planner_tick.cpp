@@ -131,7 +131,7 @@ void Planner::run(const Agenda::Due& due, TimePoint now, const Reading<Traffic>&
         plans = {};
     }
     record_limits(plans, result);
-    repeat_overdue_steps(plans, result);
+    write_off_at_limits(plans, result);
     policy_holds_ = result.holds;
     without_budget_ = result.without_budget;
     needs_ = result.needs;
