@@ -44,7 +44,7 @@ Four event(const std::string& bytes, std::string_view topic = wire::fpm_topic, s
 TEST_SUITE("unit") {
     TEST_CASE("event plane: reports of a configured endpoint arrive with its role, in order") {
         Rig rig;
-        const auto prefill = rig.publisher();
+        const auto prefill = rig.publisher("tcp://127.0.0.1:*", {.publisher_id = 78});
         const auto decode = rig.publisher();
         rig.open({{prefill->endpoint(), Role::prefill}, {decode->endpoint(), Role::decode}});
         CHECK_FALSE(rig.counts.connected);
