@@ -119,6 +119,7 @@ private:
         Gpus earlier_limit{};                  // before the last regroup
         std::optional<TimePoint> deferred_at;  // its last proposal, for a higher limit
         bool is_settling = false;              // its last proposal had to wait for the counts
+        bool ends_wait = false;                // or it ends that wait, once the store has taken it
         double rps_per_gpu = 1.0;
         Leader leader = Leader::unknown;
         std::set<std::string> takers;  // who got its GPUs, while it has less than it wants

@@ -284,7 +284,7 @@ bool SharedBudget::awaits_higher_limit(std::size_t member, const std::vector<Gpu
 
 bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
     Seat& seat = seats_[member];
-    seat.is_settling = true;
+    const bool has_waited = std::exchange(seat.is_settling, true);
     if (!knows_parts(seat)) return false;
     std::vector<Gpus> gpus(seat.parts.size());
     std::vector<PerRole<Replicas>> targets(seat.parts.size());
@@ -302,6 +302,7 @@ bool SharedBudget::permits(std::size_t member, const ScaleTo& scale) {
     if (awaits_higher_limit(member, gpus)) return false;
     const budget::Permission permission = permission_for(member, gpus);
     seat.is_settling = permission == budget::Permission::settling;
+    seat.ends_wait = has_waited && permission == budget::Permission::granted;
     if (permission != budget::Permission::granted) {
         ++refused_[std::string{to_string(permission)}];
         return false;

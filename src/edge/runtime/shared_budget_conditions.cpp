@@ -220,7 +220,7 @@ explain::Conditions SharedBudget::conditions(std::size_t member) const {
     constexpr std::size_t longest_type = 100;
     explain::Conditions out;
     const Member& own = seats_[member].member;
-    if (seats_[member].is_settling && own.service != nullptr &&
+    if ((seats_[member].is_settling || seats_[member].ends_wait) && own.service != nullptr &&
         std::ranges::count(own.service->holds(), Reason::fleet_not_ready, &Hold::reason) > 0)
         out.push_back({explain::ConditionType::awaiting_gpus,
                        "Waiting until Dynaplan has counted the GPUs of all models, as it does after a start.",
