@@ -21,7 +21,8 @@ sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in
 import case_runner  # noqa: E402
 from waiting import until  # noqa: E402
 
-NAMES = ("chromium", "chromium-browser", "google-chrome")
+# The first one takes half the processor time of a whole browser.
+NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 LIMIT_S = 60.0
 LAUNCH = "import os, sys; os.dup2(int(sys.argv[1]), 3); os.dup2(int(sys.argv[2]), 4); os.execvp(sys.argv[3], sys.argv[3:])"
 
