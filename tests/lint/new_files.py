@@ -29,9 +29,8 @@ from tidy_cache import TidyCache  # noqa: E402
 LANGUAGE_OF_TOOL = {"clang-tidy": "c++", "flake8": "python", "mypy": "python", "shellcheck": "shell", "eslint": "javascript"}
 LANGUAGE_OF_SUFFIX = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell", ".js": "javascript",
                       ".cjs": "javascript", ".mjs": "javascript"}
-# States that the static analyzer explores per function. With the default of 225,000, each doctest case takes seconds.
-ANALYZER_NODES = 25_000
-ANALYZER_NODES_IN_TESTS = 2_000
+# States that the static analyzer explores per function. With 25,000, it takes as long as all other checks together.
+ANALYZER_NODES = 2_000
 # These apply to all files of src/pure, exempt or not.
 PURE_CHECKS = ("bugprone-use-after-move", "bugprone-dangling-handle", "bugprone-unused-return-value", "bugprone-narrowing-conversions",
                "modernize-use-override")
@@ -61,6 +60,7 @@ class Linters:
     root: pathlib.Path
     build: pathlib.Path
     new: set[str]
+    analyzer_nodes: int = ANALYZER_NODES
 
     def program(self, tool: str) -> str | None:
         return shutil.which(str(self.build / "eslint/node_modules/.bin/eslint") if tool == "eslint" else tool)
@@ -133,10 +133,9 @@ class Linters:
         return any(unit.main.is_relative_to(top / folder) for top in (self.root, self.build))
 
     def clang_tidy(self, unit: lint_units.Unit, cache: TidyCache) -> UnitResult:
-        nodes = ANALYZER_NODES_IN_TESTS if self.is_in("tests", unit) else ANALYZER_NODES
         checks = PURE_CHECKS if unit.has_new_files else ("-*", *PURE_CHECKS)
         # Compiler warnings are left to the build. A header borrows the flags of a nearby file, which may lack a root.
-        flags = [*unit.flags, "-w", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={nodes}",
+        flags = [*unit.flags, "-w", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={self.analyzer_nodes}",
                  *(f"-I{self.root / folder}" for folder in ("src/pure", "src/edge", "src", "tests"))]
         options = ["--quiet", f"--config-file={HERE / 'clang-tidy.yaml'}", f"--checks={','.join(checks)}", "--header-filter=.*"]
         key = cache.key(unit.main, options, flags)
@@ -158,6 +157,7 @@ def main() -> int:
     parser.add_argument("--tool", choices=LANGUAGE_OF_TOOL, help="run only this tool")
     parser.add_argument("--root", type=pathlib.Path, default=ROOT, help="the source tree")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build", help="a folder that tools/setup configured")
+    parser.add_argument("--analyzer-nodes", type=int, default=ANALYZER_NODES, help="states that clang-tidy explores in a function")
     options = parser.parse_args()
     root = options.root.resolve()
     for file in options.files:
@@ -165,7 +165,7 @@ def main() -> int:
             parser.error(f"{file} is not in {root}")
     present = {path for path in tidy.repository_files(root) if (root / path).exists()}
     new = tidy.select_new(present, tidy.read_exempt((ROOT / tidy.EXEMPT_LIST).read_text()))
-    linters = Linters(root, options.build.resolve(), new)
+    linters = Linters(root, options.build.resolve(), new, options.analyzer_nodes)
     if options.files:
         present = {path for path in present if any((root / path).is_relative_to(file.resolve()) for file in options.files)}
     codes = set()
