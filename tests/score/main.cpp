@@ -31,6 +31,7 @@ struct Options {
     std::vector<std::string> without;
     std::uint64_t seeds = 0;  // 0: each load's own
     std::size_t jobs = 1;
+    bool first_seed = false;
     bool list = false;
     bool rules = false;
     bool identities = false;
@@ -62,6 +63,7 @@ std::vector<Chosen> choose(const Options& options) {
                 load.seeds.resize(options.seeds);
                 std::iota(load.seeds.begin(), load.seeds.end(), 1);
             }
+            if (options.first_seed) load.seeds.resize(1);
             chosen.push_back({group.name, std::move(load)});
         }
     }
@@ -163,6 +165,7 @@ void add_options(CLI::App& app, Options& options) {
     app.add_option("--class", options.classes, "Only these classes")->check(CLI::IsMember(class_names));
     app.add_option("--load", options.loads, "Only these loads");
     app.add_option("--seeds", options.seeds, "Run the seeds from 1 to this")->check(CLI::Range(1, 100'000));
+    app.add_flag("--first-seed", options.first_seed, "Run only the first seed of each load");
     app.add_option("--jobs", options.jobs, "Threads, 1 by default")->check(CLI::Range(1, 256));
     CLI::App& mode = *app.add_option_group("Modes")->require_option(0, 1);
     mode.add_option("--without", options.without, "Leave out these rules")

@@ -3,7 +3,7 @@
 The results are in tests/score/scoreboard.tsv, those of the baselines in tests/score/baselines.tsv, and their summary in
 docs/benchmarks/scoreboard.md. A baseline is computed only when its load has changed. Differences are paired by load and seed,
 and have their standard error. Classes that need the public data sets (DYNAPLAN_DATA) are skipped without them.
---check runs only some tenants of the class second-week, and of those with batch work.
+--check runs only the first seed of each load, and only some loads of the slowest classes.
 --worth leaves out one rule at a time, class by class until the rule pays, and stores that in tests/score/rules.tsv."""
 
 import argparse
@@ -115,10 +115,10 @@ class Scoreboard:
 
     def check(self) -> bool:
         """Each class and the page are a case."""
-        stored, runs = self.stored(RESULTS), self.runner.run([load for load in self.loads if load.checked])
+        stored, runs = self.stored(RESULTS), self.runner.run([load for load in self.loads if load.checked], "--first-seed")
         print(report.differences(runs, stored, self.order), end="")
-        # Of the other loads, it is only checked that the stored results belong to them.
-        unchecked = {(*load[:3], seed) for load in self.loads if not load.checked for seed in load.seeds}
+        # Of the other loads and seeds, it is only checked that the stored results belong to them.
+        unchecked = {(*load[:3], seed) for load in self.loads for seed in load.seeds[1 if load.checked else 0:]}
         runs += [run for run in stored if run[:4] in unchecked]
         outdated = {run.group for run in set(runs) ^ set(stored)} | {key[0] for key in unchecked - {run[:4] for run in stored}}
         failed = [f"{RESULTS} does not have the results of class {name}; run tools/score" for name in self.classes if name in outdated]

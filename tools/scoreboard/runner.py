@@ -84,6 +84,7 @@ class Runner:
         selection = ["--class", *sorted({load.group for load in loads}), "--load", *digests]
         runs = []
         expected = sum(len(load.baseline_runs() if "--hpa" in options else load.seeds) for load in loads)
+        expected = len(loads) if "--first-seed" in options else expected
         for group, load, seed, *figures, broken, violation in self.lines(*options, *selection, expected=expected):
             runs.append(Run(group, load, digests[load.partition(":")[0]], int(seed), figures_of(figures), broken))
             if violation:
