@@ -29,6 +29,7 @@ const std::vector<LoadClass>& load_classes() {
                                                 {"small", both<small_hours, small_days>},
                                                 {"disaggregated", disaggregated_hours},
                                                 {"scraped", scraped_hours},
+                                                {"curves", curve_loads, true},
                                                 {"abrupt", abrupt_hours},
                                                 {"bursts", both<bursty_hours, bursty_days>},
                                                 {"engines", engine_hours},

@@ -94,6 +94,9 @@ std::vector<Load> limited_hours();
 std::vector<Load> late_acknowledgement_hours();
 std::vector<Load> lost_replica_hours();
 
+// Engines that follow real GPUs. The baseline is the smallest fixed fleet.
+std::vector<Load> curve_loads();
+
 // Days of single requests. The baseline is the smallest fixed fleet.
 std::vector<Load> small_model_days();
 std::vector<Load> small_tenant_loads();
