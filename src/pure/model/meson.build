@@ -1,5 +1,5 @@
 # Eigen's small matrix loops are many times slower below -O2, and the fit runs on the FPM path.
-pass_fit_lib = static_library('pass_fit', files('pass_fit.cpp'),
+pass_fit_lib = static_library('pass_fit', files('curve_prior.cpp', 'pass_curve.cpp', 'pass_fit.cpp'),
   include_directories: pure, implicit_include_directories: false, dependencies: [core_dep, eigen_dep],
   override_options: ['optimization=2'])
 model_units = custom_target(command: unify, output: units.format('model').split(),
