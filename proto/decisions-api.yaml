@@ -1502,8 +1502,8 @@ components:
             gain: {type: number, description: "The margin over the forecast error."}
             learned_limit: {type: number, description: "The share of its modelled capacity that a replica serves, as a trial has shown. `utilization` includes it."}
             extrapolated_from: {type: number, description: "The largest lasting batch, if the stated capacity needs a much larger one."}
-            rps_min: {type: number, description: "With `extrapolated_from`: the most requests/s that a replica has served in time."}
-            rps_max: {type: number, description: "With `extrapolated_from`: the capacity if the pass time keeps its measured slope."}
+            rps_min: {type: number, description: "With `extrapolated_from`: the lower end of the capacity's range, in requests/s."}
+            rps_max: {type: number, description: "With `extrapolated_from`: its upper end. On measured GPUs, the range holds the truth about nine times in ten."}
         recommend: {$ref: '#/components/schemas/StageResult'}
         stabilize: {$ref: '#/components/schemas/StageResult'}
         hold: {$ref: '#/components/schemas/StageResult'}

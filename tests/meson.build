@@ -105,6 +105,9 @@ earlier_fleet_table = executable('earlier_fleet_table', 'score/earlier_fleet_tab
   link_with: score_lib, dependencies: [score_deps, estimate_dep], build_by_default: false)
 batch_table = executable('batch_table', 'score/batch_table.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: score_deps, build_by_default: false)
+curve_table = executable('curve_table', 'score/curve_table.cpp', include_directories: include_directories('.'),
+  link_with: score_lib, dependencies: [score_deps, cli_dep], build_by_default: false)
+test('curves', find_program('python3'), args: [files('score/curves_test.py'), curve_table], suite: 'data', timeout: 300)
 node_table = executable('node_table', 'score/node_table.cpp', include_directories: include_directories('.'),
   link_with: score_lib, dependencies: score_deps)
 subdir('live')
@@ -164,5 +167,5 @@ foreach program : [bench, bus_bench]
   test(program.name(), find_program('env'), args: [program.full_path(), '--quick'], suite: ['reference', 'long', 'long-models'], timeout: 300)
 endforeach
 alias_target('benchmarks', arbiter_bench, bench, bus_bench, tick_bench, pool_tick_bench, capacity_table, bare_drain, bare_reader,
-  live_fleet, backtest_table, backtest_bench, batch_table, node_table, node_plan_bench, earlier_fleet_table, estimate_fleet, readme_ledgers,
+  live_fleet, backtest_table, backtest_bench, batch_table, curve_table, node_table, node_plan_bench, earlier_fleet_table, estimate_fleet, readme_ledgers,
   scaling_day)

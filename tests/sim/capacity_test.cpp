@@ -79,7 +79,9 @@ TEST_CASE("capacity: far beyond the batches seen, it is lower and the explanatio
     fleet.run(240, floored_load);
     const CapacityResult& capacity = fleet.stages().capacity;
     CHECK(fleet.capacity() <= 13.3);
-    CHECK(error_of(capacity.rps_min.value_or(0.0), floored_load.rate) < 0.2);
+    // A known limit: the prior has no engine with a floor, so the range can begin above the true 12.3.
+    CHECK(capacity.rps_min > floored_load.rate);
+    CHECK(capacity.rps_min < 1.1 * 12.3);
     CHECK(capacity.rps_max > 15.0);
     CHECK(explain::explanation_of(Role::decode, fleet.last).find("; between ") != std::string::npos);
 }

@@ -117,8 +117,8 @@ struct CapacityResult {
     std::optional<double> learned_limit{};
     // The largest batch that was seen, if the stated capacity needs a larger one.
     std::optional<double> extrapolated_from{};
-    // Requests/s of a replica: the most that one has served in time, and what it serves if the pass time
-    // keeps its measured slope. Set with `extrapolated_from`.
+    // Requests/s of a replica: a range that holds the true capacity about nine times in ten. Set with
+    // `extrapolated_from`.
     std::optional<double> rps_min{};
     std::optional<double> rps_max{};
     std::optional<WrongLimit> wrong_max_num_seqs{};

@@ -220,8 +220,8 @@ void write_role(const RoleStages& c, const Meter& meter, const Evidence& evidenc
     if (meter.cost().per_request > 0.0)
         why.engine_rps = tick.ranks * traffic.request_scale / meter.cost().per_request;
     if (CapacityResult& capacity = why.stages->capacity; capacity.extrapolated_from && why.engine_rps) {
-        capacity.rps_min = *why.engine_rps * c.facts.capacity.carried;
-        capacity.rps_max = *why.engine_rps * meter.cost().doubt;
+        capacity.rps_min = *why.engine_rps * std::max(c.facts.capacity.carried, meter.cost().least_capacity);
+        capacity.rps_max = *why.engine_rps * meter.cost().most_capacity;
     }
     withhold_unmeasured(c, meter, why, *why.stages);
     if (traffic.floor && (c.recommended.from_traffic || !c.facts.demand.measured)) {

@@ -132,6 +132,9 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     if (demand.measured && !tick.fleet.in_flight.fixed_concurrency())
         keep(std::min(tick.ready, tick.replicas_for(demand.served)),
              Reason::scale_down_refused_consolidation);
+    // The rest must carry the load at the least capacity. Their larger batches then narrow its range.
+    if (demand.measured && !tick.rules.has(Rule::line_fit))
+        keep(tick.replicas_for(demand.load + demand.doubt.understated), Reason::step_capped);
     keep(for_hits, Reason::prefix_cache);
     keep(for_losses, Reason::scale_down_refused_consolidation);
     const bool waits = out.replicas < tick.counted_replicas;

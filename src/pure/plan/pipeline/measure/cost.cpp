@@ -16,10 +16,11 @@ constexpr double halved_share = 0.55;           // of the largest batch
 constexpr double min_seen_starts = 20.0;        // requests behind a cost that sampled FPMs give
 constexpr double max_imbalance = 2.0;    // beyond this, the router is at fault and not the size of the fleet
 constexpr double passes_per_ttft = 3.0;  // a prompt waits for the running pass, the next one and its own
-constexpr double least_work_share = 0.02;  // of pass time; a flat fit must not promise unlimited capacity
-constexpr double sure_fixed_share = 0.9;   // of the fixed cost that mean passes with prefill suggest
-constexpr double unchunked_share = 0.5;    // of a pass; with a longer mean prompt, some need several
-constexpr double assumed_batch = 256.0;    // the usual default of max_num_seqs
+constexpr double least_work_share = 0.02;   // of pass time; a flat fit must not promise unlimited capacity
+constexpr double least_piece_slope = 1e-4;  // the same for the curve, for each request
+constexpr double sure_fixed_share = 0.9;    // of the fixed cost that mean passes with prefill suggest
+constexpr double unchunked_share = 0.5;     // of a pass; with a longer mean prompt, some need several
+constexpr double assumed_batch = 256.0;     // the usual default of max_num_seqs
 // Beyond the batches that were seen, the pass time is assumed to grow by more than it has so far.
 constexpr double curve_share = 0.9;    // of its slope from a load of 0, and none of it
 constexpr double known_load = 0.6;     // from this load on
@@ -197,14 +198,51 @@ void Cost::update_decode(const model::PassModel& model, const Work& mix, double 
 // A fit through the passes of two speeds takes their difference for a fixed cost.
 double Cost::understated(const Work& work) const {
     constexpr double least_fixed_share = 0.5;
+    if (by_curve) return load(work) * (ratio(1.0, least_capacity, 1.0) - 1.0);
     if (spent_share_of_fixed(work) >= 1.0) return 0.0;
     Cost faster = *this;
     faster.fixed *= least_fixed_share;
     return std::max(0.0, faster.load(work) - load(work));
 }
 
+// Compares the decodes in a second of an engine at its limit.
+void Cost::update_range(const model::CurveEstimator& estimator, const Work& mix) {
+    least_capacity = 0.0;
+    most_capacity = doubt;
+    if (!known || !estimator.ready() || mix.decodes <= 0.0) return;
+    const model::RequestTokens tokens{mix.kv / mix.decodes, mix.tokens / mix.decodes};
+    const model::CurveRange range = estimator.range(tokens);
+    double largest = limits.sequences > 0.0 ? limits.sequences : HUGE_VAL;
+    if (limits.kv_tokens > 0.0) largest = std::min(largest, ratio(limits.kv_tokens, tokens.context, largest));
+    const double longest = std::min(planned.pass, longest_pass_for_ttft()) / slowdown;
+    const auto rate = [&](const model::PassCurve& curve) {
+        const double size = std::max(1.0, curve.batch_within(longest, largest));
+        return size / curve.at(size);
+    };
+    Cost curved = *this;
+    curved.by_curve = true;
+    const double factor = ratio(load(mix), curved.load(mix), 1.0) / rate(range.likely);
+    least_capacity = std::min(1.0, factor * rate(range.slow));
+    most_capacity = std::max(1.0, factor * rate(range.fast));
+}
+
+double Cost::relearned_from(const Cost& before, const Work& mix) const {
+    if (!by_curve || !before.by_curve) return 1.0;
+    Cost earlier = *this;
+    earlier.times = before.times;
+    return ratio(load(mix), earlier.load(mix), 1.0);
+}
+
 // Single passes exceed a mean batch by chance.
 double Cost::peak_batch() const { return seen_batch + 2.0 * std::sqrt(seen_batch); }
+
+// A decode engine has what prefill leaves of the TTFT target, unless even an idle one would miss that.
+double Cost::longest_pass_for_ttft() const {
+    const double left = kind == EngineKind::decode ? planned.ttft - elsewhere : planned.ttft;
+    const bool binds =
+        kind == EngineKind::aggregated || (elsewhere > 0.0 && left > first_token_passes * best.pass);
+    return binds ? std::max(left / passes_per_ttft, 2.0 * best.pass) : HUGE_VAL;
+}
 
 void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttft) {
     const double context = mix.attention / mix.tokens;
@@ -238,14 +276,12 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
 
 Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slower, bool by_latency) const {
     if (kind == EngineKind::prefill) return {slower * w.busy * batching, Bottleneck::compute, 0.0};
-    // A decode engine has what prefill leaves of the TTFT target, unless even an idle one would miss that.
-    const double left = kind == EngineKind::decode ? planned.ttft - elsewhere : planned.ttft;
-    const bool by_ttft =
-        kind == EngineKind::aggregated || (elsewhere > 0.0 && left > first_token_passes * best.pass);
+    const double for_ttft = longest_pass_for_ttft();
     const double decodes = w.decodes + w.cut;
     const double kv = w.kv * ratio(decodes, w.decodes, 1.0);
     const auto along = [&](double constant, double rest) {
-        const double work = slower * std::max(rest, least_work_share * w.busy);
+        const double work = slower * std::max(rest, by_curve ? least_piece_slope * constant * decodes
+                                                             : least_work_share * w.busy);
         constant *= slower;
         Limited most{work + (1.0 - own_passes) * constant * ratio(w.tokens, own.pass_tokens),
                      Bottleneck::compute, 0.0};
@@ -255,16 +291,33 @@ Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slowe
                 most = {work + constant * passes, by, ratio(decodes, passes)};
         };
         const auto within = [&](double pass, double waits, Bottleneck by) {
+            const double alone = work + std::max(0.0, constant) * decodes;  // each request in its own passes
             const double seconds =
-                work / std::max((pass - constant) / (pass + waits), 2.0 * least_work_share);
+                by_curve ? std::min(ratio(work * (pass + waits), pass - constant, alone), alone)
+                         : work / std::max((pass - constant) / (pass + waits), 2.0 * least_work_share);
             if (by_latency && seconds > most.seconds) most = {seconds, by, decodes * pass / seconds};
         };
         fill(ratio(decodes, own.sequences), Bottleneck::sequences);
         fill(ratio(kv, own.kv_tokens), Bottleneck::kv_cache);
         within(planned.pass, followers_s, Bottleneck::itl);
-        if (by_ttft) within(std::max(left / passes_per_ttft, 2.0 * best.pass), 0.0, Bottleneck::ttft);
+        if (for_ttft < HUGE_VAL) within(for_ttft, 0.0, Bottleneck::ttft);
         return most;
     };
+    if (by_curve) {
+        // The limit lies on the first piece of the curve whose line does not reach it beyond its end.
+        const auto& at_knot = times.by_batch.seconds;
+        const double speed = ratio(w.taught, w.expected, 1.0);
+        const double of_tokens = times.prompt_token * w.tokens + times.context_token * kv +
+                                 own_passes * w.prompt_passes * at_knot.front();
+        double from = 1.0;
+        for (std::size_t knot = 0; knot + 1 < at_knot.size(); ++knot, from *= 2.0) {
+            const double slope = (at_knot[knot + 1] - at_knot[knot]) / from;
+            const Limited line =
+                along(speed * (at_knot[knot] - slope * from), speed * (of_tokens + slope * decodes));
+            if (line.batch <= 2.0 * from) return line;
+        }
+        return along(0.0, speed * (of_tokens + at_knot.back() / from * decodes));
+    }
     const auto bent = [&](double constant, double rest) {
         const Limited line = along(constant, rest);
         const double peak = peak_batch();

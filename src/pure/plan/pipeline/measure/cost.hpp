@@ -6,12 +6,15 @@
 // load is W plus c for each full batch. A concave pass time is the lowest of several such straight lines.
 // Beyond the batches that have been seen, the line is assumed to be steeper, because a floor on the pass time
 // hides the cost of small batches. Prefill load is the measured time, less what larger passes would save.
+//
+// A learned curve gives the range of the capacity. Without the rule `line_fit`, it also gives c and W.
 #pragma once
 
 #include <span>
 
 #include "core/archive.hpp"
 #include "core/stages.hpp"
+#include "model/pass_curve.hpp"
 #include "model/pass_model.hpp"
 #include "plan/fleet/dialect.hpp"
 #include "plan/pipeline/measure/work.hpp"
@@ -93,11 +96,18 @@ struct Cost {
     double doubt = 1.0;         // the load over what the fitted line gives
     double own_passes = 0.0;    // 1 if prompts run in passes of their own, which share no fixed cost
     double followers_s = 0.0;   // prompts that arrive before a first token add this to an ITL at a load of 1
+    model::PassTimes times;     // by the curve
+    bool by_curve = false;
+    double least_capacity = 1.0;  // by the curve, as factors on the capacity that this cost gives
+    double most_capacity = 1.0;
 
     // Derives all members from the recent work `mix`. `hit_rate` is the prefix cache hit rate of a traffic
     // reading.
     void update(const model::PassModel&, const Work& mix, const Targets&, double hit_rate,
                 std::span<const EngineTraits> engines = {});
+
+    // Follows `update`.
+    void update_range(const model::CurveEstimator&, const Work& mix);
 
     // Engine-seconds within the latency targets.
     [[nodiscard]] double load(const Work& work) const {
@@ -105,6 +115,8 @@ struct Cost {
     }
     // What the load may have beyond that, while the engines are faster than the model has learned.
     [[nodiscard]] double understated(const Work&) const;
+    // The load of `mix` over its load by an earlier curve.
+    [[nodiscard]] double relearned_from(const Cost& before, const Work& mix) const;
     [[nodiscard]] Repricing repriced_from(const Cost& before, const Work& mix, double mean_batch) const;
     // The load on other engines, behind a router that fills them all at once.
     [[nodiscard]] double load_on(const Work& work, const EngineLimits& own, double slower) const {
@@ -129,6 +141,7 @@ struct Cost {
           per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
         a.added(prompt_s, elsewhere, slowdown, share, bends, spared_share, imbalance, averaged);
         a.added(pace, seen_batch, per_decode, hidden, doubt, own_passes, followers_s, guessed);
+        a.added(times, by_curve, least_capacity, most_capacity);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }
@@ -141,6 +154,7 @@ private:
         double batch;
     };
     [[nodiscard]] Limited limited(const Work&, const EngineLimits&, double slower, bool by_latency) const;
+    [[nodiscard]] double longest_pass_for_ttft() const;
     void find_first_at_limit(const Work& mix, std::span<const EngineTraits>);
     void update_decode(const model::PassModel&, const Work& mix, double pass);
     [[nodiscard]] double peak_batch() const;

@@ -169,6 +169,11 @@ void Meter::add_work(Engine& e, const PassFacts& facts, double seconds, double p
                             : n * seconds / (e.slowdown * pools_.slowdown(e.pool));
     open_.busy += busy;
     open_.modelled += predicted > 0.0 ? busy : 0.0;
+    const bool is_measured = seconds == facts.seconds && !facts.assumed && facts.late_s <= 0.0;
+    if (cost_.kind != EngineKind::prefill && is_measured && (pools_.teaches(e.pool) || predicted <= 0.0)) {
+        curve_.add({facts.shape, ratio(busy, n)}, n);
+        open_.taught += busy;
+    }
     // Prompt tokens activate experts too.
     const double active = std::clamp(cost_.batch, facts.shape.batch,
                                      facts.shape.batch > 0.0 ? facts.shape.batch + facts.shape.tokens : 0.0);
@@ -228,6 +233,10 @@ Work Meter::close(Seconds elapsed, std::optional<double> handed_over) {
     stalled_ *= kept;
     open_.busy += stalls;
     open_.modelled += stalls;
+    open_.taught += stalls;
+    // A profile, or the checkpoint of an earlier release, may know more than the first interval.
+    if (!curve_.ready() && cost_.kind != EngineKind::prefill) curve_.start_from(model_.typical().samples());
+    open_.expected = curve_.close(elapsed.count());
     open_.elapsed = elapsed.count();
     // A gauge is read at one moment, and batches grow only by the requests that start.
     if (cost_.averaged) open_.running = std::min(open_.running, open_.requests);
@@ -247,8 +256,16 @@ Work Meter::close(Seconds elapsed, std::optional<double> handed_over) {
     }
     const Cost before = cost_;
     update_cost();
-    repriced_ = cost_.repriced_from(before, mix_, ratio(work.decodes, work.passes));
+    reprice(before, work);
     return work;
+}
+
+// The curve moves a little in each interval, and a new price rescales days of history.
+void Meter::reprice(const Cost& before, const Work& work) {
+    constexpr double least_change = 0.02;
+    repriced_ = cost_.repriced_from(before, mix_, ratio(work.decodes, work.passes));
+    relearned_ *= cost_.relearned_from(before, mix_);
+    if (std::abs(relearned_ - 1.0) >= least_change) repriced_.factor *= std::exchange(relearned_, 1.0);
 }
 
 void Meter::copy_slowdown(EngineIndex index) {
@@ -381,8 +398,11 @@ void Meter::update_cost() {
     cost_.seen_batch = largest_batch_.size;
     cost_.pace = pools_.slowdown(pools_.reference());
     if (!pools_.empty()) price_as_reference(traits);
+    if (curve_.ready()) cost_.times = curve_.likely();
+    cost_.by_curve = curve_.ready() && !rules_.has(Rule::line_fit);
     cost_.update(model_.typical(), mix, {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead},
                  hit_rate_, traits);
+    cost_.update_range(curve_, mix);
     if (!pools_.empty()) price_pools(mix);
 }
 

@@ -124,7 +124,8 @@ public:
         Dropped<double> gone;
         a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
                 largest_batch_.size, pools_, largest_batch_.in_period, largest_batch_.period_age_s, prompts_,
-                late_, teacher_.slowdown, teacher_.watched_s, admitted_, handed_over_, assumed_passes_);
+                late_, teacher_.slowdown, teacher_.watched_s, admitted_, handed_over_, assumed_passes_,
+                curve_, relearned_);
         if constexpr (Archive::reading) {
             for (std::uint32_t i = 0; i < engines_.size(); ++i) copy_slowdown(EngineIndex{i});
         }
@@ -212,6 +213,7 @@ private:
                                                             double factor) const;
 
     void update_sharing(const Work& mix);
+    void reprice(const Cost& before, const Work&);
     void update_cost();
     void close_pools(double elapsed, bool expire);
     void price_as_reference(std::span<EngineTraits> working);
@@ -220,6 +222,8 @@ private:
     Policy policy_;
     Rules rules_;
     model::FleetPassModel model_;
+    model::CurveEstimator curve_;  // of a typical engine
+    double relearned_ = 1.0;       // the change of the price by the curve that has not been reported yet
     Dialect dialect_;
     std::vector<Engine> engines_;
     Cost cost_;

@@ -55,6 +55,7 @@ std::optional<EngineCapacity> Meter::capacity_of(const Engine& e, const model::P
     cost.limits.kv_tokens = limits.kv_tokens;
     cost.pace = cost.slowdown = factor;
     cost.share = 1.0;
+    cost.by_curve = false;
     cost.planned = cost.configured;
     cost.update(own, as_run_by(own, mix_), cost_.configured, hit_rate_);
     if (!cost.known) return std::nullopt;

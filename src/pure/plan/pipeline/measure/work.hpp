@@ -46,6 +46,8 @@ struct Work {
     double pausing_passes = 0.0;  // and of those, while requests waited for their next token
     double mixed_passes = 0.0;    // with prompts and decodes
     double cut = 0.0;             // further decodes, had no client left the queue
+    double taught = 0.0;          // the part of `busy` that the curve has learned from,
+    double expected = 0.0;        // and the curve's time for those passes
 
     static constexpr std::size_t positional_members = 21;
     static constexpr auto members() {
@@ -56,7 +58,7 @@ struct Work {
             &W::cached_among, &W::queued_tokens, &W::queued_requests, &W::running, &W::late_requests,
             &W::late_decodes, &W::unavoidable_requests, &W::unavoidable_decodes, &W::unqueued, &W::first_token_s,
             &W::rejected, &W::first_bend, &W::second_bend, &W::held_back, &W::shared_kv, &W::siblings,
-            &W::prompt_passes, &W::pausing_passes, &W::mixed_passes, &W::cut};
+            &W::prompt_passes, &W::pausing_passes, &W::mixed_passes, &W::cut, &W::taught, &W::expected};
         // clang-format on
     }
     void add(const Work& other) {
