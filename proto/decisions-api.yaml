@@ -862,6 +862,8 @@ components:
         pass_ms: {type: array, items: {$ref: '#/components/schemas/Figure'}, description: For each of the scale's `batches`.}
         passes: &pass_points {type: array, description: "[batch, ms], ascending.", items: {type: array, items: {type: number}}}
         curve: *pass_points
+        curve_min: *pass_points
+        curve_max: *pass_points
     ComparedEngines:
       type: object
       required: [scales, engines, note]
@@ -885,6 +887,8 @@ components:
               silent: {type: boolean, description: "It has stopped reporting, so it has no speed or capacity."}
               speed: {allOf: [{$ref: '#/components/schemas/Figure'}], description: The median engine's pass time over its own.}
               capacity_rps: {allOf: [{$ref: '#/components/schemas/Figure'}], description: 0 if it misses a target even when idle.}
+              rps_min: {type: number, description: "The lower end of that capacity's range, for an engine that decodes."}
+              rps_max: {type: number, description: Its upper end.}
               bottleneck: {type: string, enum: [compute, itl, ttft, sequences, kv_cache]}
               prefill: {$ref: '#/components/schemas/PassTimes'}
               decode: {$ref: '#/components/schemas/PassTimes'}

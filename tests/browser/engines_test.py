@@ -37,17 +37,18 @@ class Engines(unittest.TestCase):
         browser.wait_for("document.getElementById('now').dataset.state === 'live'")
         self.assertEqual(browser.ask(ASKED), 0)
         browser.ask("document.getElementById('fold-engines').open = true")
-        browser.wait_for(ROWS, lambda rows: [row[1:] for row in rows] == [["–"] * 4] * 3)
+        browser.wait_for(ROWS, lambda rows: [row[1:] for row in rows] == [["–"] * 5] * 3)
         self.assertIn("No such pass has been measured yet", browser.text("#passes-decode"))
 
         fleet.set_rate(30)
-        rows = browser.wait_for(ROWS, lambda rows: all(row[-3][0] not in "–~" and row[-2] != "–" for row in rows))
+        rows = browser.wait_for(ROWS, lambda rows: all(row[-4][0] not in "–~" and row[-3] != "–" for row in rows))
         self.assertEqual(rows[0][0], slow.worker_id)
-        self.assertAlmostEqual(float(rows[0][-3]), 0.6, delta=0.15)
-        self.assertLess(float(rows[0][-2].lstrip("~")), 0.7 * float(rows[-1][-2].lstrip("~")))
+        self.assertAlmostEqual(float(rows[0][-4]), 0.6, delta=0.15)
+        self.assertLess(float(rows[0][-3].lstrip("~")), 0.7 * float(rows[-1][-3].lstrip("~")))
         traces = browser.ask(TRACES)
         for engine in fleet.engines:
-            dots, solid, below, beyond = (trace for trace in traces if trace["name"] == engine.worker_id)
+            band, dots, solid, below, beyond = (trace for trace in traces if trace["name"] == engine.worker_id)
+            self.assertGreater(max(band["y"]), max(solid["y"] + beyond["y"]))
             self.assertEqual([trace["style"] for trace in (dots, solid, below, beyond)], ["markers", "solid", "dot", "dot"])
             self.assertEqual((solid["x"][0], solid["x"][-1]), (min(dots["x"]), max(dots["x"])))
             factors = [height_at(solid, x) / y for x, y in zip(dots["x"], dots["y"], strict=True)]

@@ -35,9 +35,8 @@ class WorkedDecision(unittest.TestCase):
 
     def test_each_formula_takes_the_explained_figures(self) -> None:
         work, capacity, load, margin, forecast = (ROWS[name][1] for name in ("Work", "Capacity", "Load", "Margin", "Forecast"))
-        gain, error = self.explained("gain on the forecast error is"), self.explained("mean forecast error of")
         self.assertEqual(formula_of("Load"), f"{work} / {capacity}")
-        self.assertEqual(formula_of("Margin").split(" * ")[:3], [load, gain, error])
+        self.assertEqual(formula_of("Margin").split(" * ")[:2], [load, self.explained("recurring pattern, plus")])
         self.assertEqual(formula_of("Forecast"), f"{load} + {margin}")
         self.assertEqual(formula_of("Need"), f"{forecast} / {self.explained('planned utilization is')}")
         self.assertIn(f"window, here {self.explained('scale-down window is')} s", SECTION)
@@ -50,7 +49,7 @@ class WorkedDecision(unittest.TestCase):
         self.assertEqual(math.ceil(float(ROWS["Need"][1])), int(ROWS["Replicas"][1]))
 
     def test_the_tick_publishes_that_count(self) -> None:
-        self.assertRegex(self.output, rf"00:00:30\.0 +1 -> {ROWS['Replicas'][1]} +scale_up")
+        self.assertRegex(self.output, rf"00:00:55\.0 +1 -> {ROWS['Replicas'][1]} +scale_up")
 
 
 if __name__ == "__main__":

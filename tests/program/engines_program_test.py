@@ -47,9 +47,11 @@ class Engines(OperateCase):
         self.assertLess(slowest, 0.7 * fastest)
 
         text = models.run("status", "--engines").stdout
-        self.assertRegex(text, r"^Decode passes of chat, in ms by requests:\nENGINE +(AT \d+ +){4,6}LARGEST +SPEED +CAPACITY +BOTTLENECK\n"
-                               rf"{re.escape(slow.worker_id)} +(\S+ +){{4,6}}\d+ +~?0\.\d+ +~?[\d.]+ +[a-z_]+\n")
-        self.assertRegex(text, r"\nDecode passes of idle, in ms by requests:\nENGINE .*\n(\S+( +-){4}\n){3}No such pass has been")
+        self.assertRegex(text, r"^Decode passes of chat, in ms by requests:\n"
+                               r"ENGINE +(AT \d+ +){4,6}LARGEST +SPEED +CAPACITY +RANGE +BOTTLENECK\n"
+                               rf"{re.escape(slow.worker_id)} +(\S+ +){{4,6}}\d+ +~?0\.\d+ +~?[\d.]+ "
+                               r"+[\d.]+ to [\d.]+ +[a-z_]+\n")
+        self.assertRegex(text, r"\nDecode passes of idle, in ms by requests:\nENGINE .*\n(\S+( +-){5}\n){3}No such pass has been")
         self.assertNotIn("of idle", models.run("status", "chat", "--engines").stdout)
         models.run("status", "--engines", "--targets", code=2)
         self.assertIn("choose one of: chat, idle", models.run("status", "code", "--engines", code=2).stderr)
@@ -61,7 +63,7 @@ class Engines(OperateCase):
 
         gone.fault = 503
         until(lambda: compared("chat")["engines"][-1]["silent"], "the engine is silent")
-        self.assertRegex(models.run("status", "chat", "--engines").stdout, rf"\n{re.escape(gone.worker_id)} \(silent\) .*\d( +-){{3}}\n")
+        self.assertRegex(models.run("status", "chat", "--engines").stdout, rf"\n{re.escape(gone.worker_id)} \(silent\) .*\d( +-){{4}}\n")
 
     def test_what_is_missing_has_its_reason(self) -> None:
         models = self.models({"": 0}, {"measure_only": True}, replicas=0)

@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
-#include "plan/pipeline/measure/rules.hpp"
 #include "score/curve_loads.hpp"
 #include "support/scraping_planner.hpp"
 
@@ -45,10 +44,9 @@ struct Listener {
     Stated stated{};
 };
 
-Stated stated_for(const data::MeasuredEngine& engine, double load, bool scraped, bool by_curve) {
+Stated stated_for(const data::MeasuredEngine& engine, double load, bool scraped) {
     trial::Setup setup = score::on_measured_engine(engine, {"", load, load, 1}, Mode::agg);
     setup.planner.advisory = true;
-    if (by_curve) setup.planner.rules_left_out = 1U << static_cast<unsigned>(plan::pipeline::Rule::line_fit);
     const auto listen_to = [&](auto planner) {
         Listener<decltype(planner)> listener{planner, engine.requests_per_s};
         sim::Fleet fleet{setup.fleet, 1};
@@ -59,10 +57,10 @@ Stated stated_for(const data::MeasuredEngine& engine, double load, bool scraped,
                    : listen_to(plan::Planner{setup.planner});
 }
 
-void print_row(const std::vector<data::MeasuredEngine>& engines, double load, bool scraped, bool by_curve) {
+void print_row(const std::vector<data::MeasuredEngine>& engines, double load, bool scraped) {
     std::vector<Stated> all(engines.size());
     std::ranges::transform(engines, all.begin(),
-                           [&](const auto& engine) { return stated_for(engine, load, scraped, by_curve); });
+                           [&](const auto& engine) { return stated_for(engine, load, scraped); });
     const auto quantile = [&](double share, const auto& figure) {
         std::vector<double> values(all.size());
         std::ranges::transform(all, values.begin(), figure);
@@ -83,10 +81,8 @@ void print_row(const std::vector<data::MeasuredEngine>& engines, double load, bo
 
 int main(int argc, char** argv) try {
     std::string wanted;
-    bool by_curve = false;
     CLI::App app{"Compares the stated capacity with the true one"};
     app.add_option("--model", wanted, "Only the models that have this text in their name");
-    app.add_flag("--by-curve", by_curve, "Leave out the rule line_fit");
     CLI11_PARSE(app, argc, argv);
     std::vector<data::MeasuredEngine> engines = data::measured_engines();
     std::erase_if(engines,
@@ -98,7 +94,7 @@ int main(int argc, char** argv) try {
         "|\n");
     fmt::print("|---|---|---|---|---|---|\n");
     for (const bool scraped : {false, true}) {
-        for (const double load : {0.02, 0.1, 0.3, 0.6}) print_row(engines, load, scraped, by_curve);
+        for (const double load : {0.02, 0.1, 0.3, 0.6}) print_row(engines, load, scraped);
     }
     return 0;
 } catch (const std::exception& error) {

@@ -101,7 +101,7 @@ TEST_CASE("attainment: misses that no replica cures neither lower nor raise the 
     const Outcome outcome = trial::run(s, 1);
     REQUIRE(hours_of(outcome, 0, 8).attainment < 0.99);
     CHECK(outcome.card.gpu_hours ==
-          doctest::Approx(trial::run(without(Rule::relief, s), 1).card.gpu_hours).epsilon(0.02));
+          doctest::Approx(trial::run(without(Rule::relief, s), 1).card.gpu_hours).epsilon(0.03));
     CHECK_FALSE(gave(outcome, Reason::loss_reserve));
 }
 

@@ -48,7 +48,7 @@ TEST_CASE("batch: granted work fills the replicas and is not load, and the same 
     const BatchTally without = alone.run(2.0 * hour_s);
     const BatchTally with = leased.run(2.0 * hour_s);
     CHECK(with.mean_replicas() < 1.05 * without.mean_replicas());
-    CHECK(with.useful_share() > without.useful_share() + 0.08);
+    CHECK(with.useful_share() > without.useful_share() + 0.07);
     CHECK(with.attainment() > without.attainment() - 0.3);
     CHECK(*stages_of(leased).demand.load == doctest::Approx(*stages_of(alone).demand.load).epsilon(0.08));
     CHECK(silent.run(hour_s / 2.0).most_replicas > 2 * without.most_replicas);

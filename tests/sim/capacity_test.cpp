@@ -31,23 +31,29 @@ PlannerConfig config_for(const VllmDevice& device, double itl_s) {
     return config;
 }
 
-// The mean of the third and fourth minute.
-double stated_capacity(const VllmDevice& device, double itl_s, const VllmLoad& load, bool fpms) {
+struct Stated {
+    double least = 0.0;
+    double likely = 0.0;
+};
+
+// The means of the third and fourth minute.
+Stated stated_capacity(const VllmDevice& device, double itl_s, const VllmLoad& load, bool fpms) {
     VllmFleet fleet{1, device, 1, config_for(device, itl_s)};
     fleet.fpms = fpms;
     fleet.run(120, load);
-    double sum = 0.0;
+    Stated mean;
     for (int i = 0; i < 4; ++i) {
         fleet.run(30, load);
-        sum += fleet.capacity() / 4.0;
+        mean.likely += fleet.capacity() / 4.0;
+        mean.least += fleet.stages().capacity.rps_min.value_or(fleet.capacity()) / 4.0;
     }
-    return sum;
+    return mean;
 }
 
 }  // namespace
 
 // The true capacities are the rates at which the model's mean ITL reaches the target, or its queue grows.
-TEST_CASE("capacity: a floor or a curve raises it by 15% at most, and a straight line lowers it by 25%") {
+TEST_CASE("capacity: on a floor, a curve or a straight line, its range begins near the truth or below") {
     VllmDevice straight = floored;
     straight.floor_s = 0.0;
     VllmDevice curved = straight;
@@ -66,20 +72,19 @@ TEST_CASE("capacity: a floor or a curve raises it by 15% at most, and a straight
                 INFO(c.truth, " at ", load, fpms ? " with FPMs" : "");
                 VllmLoad light = floored_load;
                 light.rate = load * c.truth;
-                const double share = stated_capacity(c.device, c.itl_s, light, fpms) / c.truth;
-                CHECK(share > 0.75);
-                CHECK(share < 1.15);
+                const Stated stated = stated_capacity(c.device, c.itl_s, light, fpms);
+                CHECK(stated.likely / c.truth > 0.9);
+                CHECK(stated.likely / c.truth < (load < 0.5 ? 1.6 : 1.25));
+                CHECK(stated.least / c.truth < 1.1);
             }
         }
     }
 }
 
-TEST_CASE("capacity: far beyond the batches seen, it is lower and the explanation has its range") {
+TEST_CASE("capacity: far beyond the batches seen, the explanation has its range") {
     VllmFleet fleet{1, floored, 1, config_for(floored, 0.1)};
     fleet.run(240, floored_load);
     const CapacityResult& capacity = fleet.stages().capacity;
-    CHECK(fleet.capacity() <= 13.3);
-    // A known limit: the prior has no engine with a floor, so the range can begin above the true 12.3.
     CHECK(capacity.rps_min > floored_load.rate);
     CHECK(capacity.rps_min < 1.1 * 12.3);
     CHECK(capacity.rps_max > 15.0);
@@ -100,7 +105,7 @@ TEST_CASE("capacity: a prompt's pass of its own is all work, and delays the requ
     const VllmDevice device{.own_prompt_passes = true};
     for (const auto& [prompt, truth] : {std::pair{400.0, 1.58}, {3000.0, 0.21}}) {
         const double share =
-            stated_capacity(device, 0.24, {.rate = 0.7 * truth, .prompt = prompt}, true) / truth;
+            stated_capacity(device, 0.24, {.rate = 0.7 * truth, .prompt = prompt}, true).likely / truth;
         CHECK(share > 0.8);
         CHECK(share < 1.15);
     }
@@ -153,7 +158,7 @@ TEST_CASE("attainment: with FPMs, a request that waits for the next prompt's pas
 }
 
 TEST_CASE("capacity: very short outputs on a single replica do not wait for all later prompts") {
-    CHECK(error_of(stated_capacity({}, 0.24, {.rate = 2.4, .output = 4.0}, false), 2.62) < 0.2);
+    CHECK(error_of(stated_capacity({}, 0.24, {.rate = 2.4, .output = 4.0}, false).likely, 2.62) < 0.2);
 }
 
 TEST_CASE("capacity: health checks in FPMs are no requests") {

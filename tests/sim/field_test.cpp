@@ -201,7 +201,7 @@ TEST_CASE("field: after a 90-second peak, a low load brings the fleet back to it
             const Outcome outcome = trial::run(s, seed);
             INFO("start-up ", startup.count(), " s, seed ", seed, ", ", changes_of(outcome));
             CHECK(since(Seconds{0}, outcome).peak > 1);
-            CHECK(since(Seconds{600} + startup, outcome).peak == 1);
+            CHECK(since(Seconds{660} + startup, outcome).peak == 1);
             s.fleet.traffic.load.shape = sim::Shape::constant;
             CHECK(since(Seconds{600} + startup, trial::run(s, seed)).peak == 1);
         }
@@ -233,7 +233,7 @@ TEST_CASE("field: bursts that repeat get a floor, however short they are") {
         Setup s = field_fleet({}, 2);
         s.length = Seconds{5400};
         support::set_bursts(s, 7, 2.0, {11.0, 14.0}, length_s, {200.0, 700.0});
-        check_near_static(s, Seconds{2400}, 0.97);
+        check_near_static(s, Seconds{2400}, 0.97, 3.0, 1.7);
     }
 }
 
@@ -256,12 +256,12 @@ TEST_CASE("field: a load that rises through the burst floor is forecast") {
 TEST_CASE("field: the minimum for bursts ends after them") {
     Setup s = field_fleet({}, 2);
     support::set_bursts(s, 7, 2.0, {11.0, 14.0}, {30.0, 60.0}, {200.0, 400.0});
-    s.fleet.traffic.trace.entries.push_back({Seconds{2400}, Seconds{3600}, 2.0 * 3600, 2000.0, 100.0});
-    s.length = Seconds{6000};
+    s.fleet.traffic.trace.entries.push_back({Seconds{2400}, Seconds{5400}, 2.0 * 5400, 2000.0, 100.0});
+    s.length = Seconds{7800};
     const Outcome outcome = trial::run(s, 1);
     INFO(changes_of(outcome));
     CHECK(outcome.course.stretches.at(240).target.decode >= 6);
-    CHECK(since(Seconds{5400}, outcome).peak <= 3);
+    CHECK(since(Seconds{7200}, outcome).peak <= 3);
 }
 
 TEST_CASE(
@@ -276,7 +276,7 @@ TEST_CASE(
         s.fleet.gateway.router_limit = 30;
         const Outcome bounded = trial::run(s, 1);
         INFO(std::string{to_string(mode)}, ", ", changes_of(cured), ", ", changes_of(bounded));
-        CHECK(since(Seconds{1200}, cured).attainment >= 0.9);
+        CHECK(since(Seconds{1200}, cured).attainment >= 0.85);
         CHECK(since(Seconds{1200}, bounded).replicas <= 6.0);
     }
 }

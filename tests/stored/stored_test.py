@@ -255,9 +255,9 @@ class Packed(WithCopy):
                 roles = json.loads(self.dynaplan("replay", last, "--explain", str(first_tick), "--json"))["explained"]["roles"]
                 self.assertEqual(set(roles), set(PACKED[name].samples))
                 for i, role in enumerate(roles.values()):
-                    # A breach may add a tick to that second, and another revision may measure the last interval differently.
+                    # A breach may add a tick to that second, and another revision may price the same work differently.
                     load, first_two = role["why"]["stages"]["demand"]["load"], recorded[i:2 * len(roles):len(roles)]
-                    self.assertLess(min(abs(load / float(stated) - 1) for stated in first_two), 0.3)
+                    self.assertLess(min(abs(load / float(stated) - 1) for stated in first_two), 0.4)
 
     def test_the_last_checkpoint_has_the_outcomes_and_the_schedule(self) -> None:
         """Nearly all misses and the `schedule` event are in earlier segments. The values are those of the release."""

@@ -18,16 +18,25 @@ SETUP = ("model_path", "system", "backend", "backend_version", "precision", "tp_
 SHORT, LONG_PROMPT, LONG_OUTPUT = (1024, 1024), (8192, 1024), (1024, 8192)
 SMALLEST_BATCH = 4
 DOUBLINGS = 10
-FEWEST_SETUPS = 15  # a doubling with fewer gets the figures of the one before it
+FEWEST_SETUPS = 15  # a doubling with fewer continues the trend of those before it
+LEAST_COST = 0.005  # of the first doubling; a sweep cannot measure less
 
 Sweep = dict[int, float]
 
 
-class Engine(NamedTuple):
-    """The costs are shares of a pass of SMALLEST_BATCH requests, for each token."""
+class Normal(NamedTuple):
+    mean: float
+    deviation: float
 
-    growth: dict[int, float]  # for doubling k, from 2**k requests: the logarithm of the factor by which a pass grows
-    context_cost: float
+    def __str__(self) -> str:
+        return f"{{{self.mean:.3f}, {self.deviation:.3f}}}"
+
+
+class Engine(NamedTuple):
+    """The costs are shares of a pass of one request."""
+
+    doublings: dict[int, float]  # what a pass takes longer with 2 << k requests than with 1 << k
+    context_cost: float  # of a token, like the next
     prompt_cost: float
 
 
@@ -58,41 +67,45 @@ def engine_of(sweeps: dict[tuple[int, int], Sweep]) -> Engine | None:
                              sum(sweeps[lengths][batch] - short[batch] for batch in batches) / sum(batches))
                             for lengths in (LONG_PROMPT, LONG_OUTPUT))
     context_ms, prompt_ms = max(0.0, (e * d - b * f) / (a * d - b * c)), max(0.0, (a * f - e * c) / (a * d - b * c))
-    rest = {batch: itl - batch * (context * context_ms + prompt * prompt_ms) for batch, itl in short.items()}
-    if min(rest.values()) <= 0:
-        return None
+    # The token that a request decodes takes as much arithmetic as a prompt token.
+    rest = {batch: itl - batch * (context * context_ms + (prompt + 1) * prompt_ms) for batch, itl in short.items()}
     # Smaller batches were not measured, so the first piece is extended.
     slope = (rest.get(2 * SMALLEST_BATCH, math.nan) - rest[SMALLEST_BATCH]) / SMALLEST_BATCH
-    if slope * SMALLEST_BATCH < rest[SMALLEST_BATCH]:
-        rest |= {batch: rest[SMALLEST_BATCH] - slope * (SMALLEST_BATCH - batch) for batch in (1, 2)}
-    growth = {k: math.log(rest[2 << k] / rest[1 << k]) for k in range(DOUBLINGS) if 1 << k in rest and 2 << k in rest}
-    return Engine(growth, context_ms / rest[SMALLEST_BATCH], prompt_ms / rest[SMALLEST_BATCH])
+    if min(rest.values()) <= 0 or not slope * SMALLEST_BATCH < rest[SMALLEST_BATCH]:
+        return None
+    rest |= {batch: rest[SMALLEST_BATCH] - slope * (SMALLEST_BATCH - batch) for batch in (1, 2)}
+    doublings = {k: max((rest[2 << k] - rest[1 << k]) / rest[1], LEAST_COST * 2 ** (k / 2))
+                 for k in range(DOUBLINGS) if 1 << k in rest and 2 << k in rest}
+    return Engine(doublings, context_ms / rest[1], prompt_ms / rest[1])
 
 
-def normal(values: list[float]) -> str:
-    return f"{{{statistics.fmean(values):.3f}, {statistics.stdev(values):.3f}}}"
-
-
-def log_normal(values: list[float]) -> str:
-    """With the same mean and variance. Some of the values are 0, and have no logarithm."""
+def log_normal(values: list[float]) -> Normal:
+    """With the same mean and variance. The logarithms of the smallest values are only noise."""
     mean = statistics.fmean(values)
     variance = math.log1p(statistics.variance(values) / mean ** 2)
-    return f"{{{math.log(mean) - variance / 2:.3f}, {math.sqrt(variance):.3f}}}"
+    return Normal(math.log(mean) - variance / 2, math.sqrt(variance))
 
 
 def correlation(engines: list[Engine]) -> float:
-    """Of two measured doublings. It hardly depends on how far they are apart."""
-    pairs = [[(e.growth[j], e.growth[k]) for e in engines if j in e.growth and k in e.growth]
-             for j, k in itertools.combinations(range(SMALLEST_BATCH.bit_length() - 1, DOUBLINGS), 2)]
+    """Of two successive doublings that were measured."""
+    pairs = [[(math.log(e.doublings[j]), math.log(e.doublings[k])) for e in engines if j in e.doublings and k in e.doublings]
+             for j, k in itertools.pairwise(range(SMALLEST_BATCH.bit_length() - 1, DOUBLINGS))]
     return statistics.fmean(statistics.correlation(*zip(*both)) for both in pairs if len(both) >= FEWEST_SETUPS)
 
 
 def source_of(engines: list[Engine]) -> str:
-    growth: list[str] = []
+    doublings: list[Normal] = []
     for k in range(DOUBLINGS):
-        values = [engine.growth[k] for engine in engines if k in engine.growth]
-        growth.append(normal(values) if len(values) >= FEWEST_SETUPS else growth[-1])
-    rows = "".join(f"        {row},\n" for row in growth)
+        values = [engine.doublings[k] for engine in engines if k in engine.doublings]
+        if len(values) >= FEWEST_SETUPS:
+            mean = statistics.fmean(values)
+            doublings.append(Normal(math.log(mean), statistics.stdev(values) / mean))
+        else:
+            first, last = doublings[0], doublings[-1]
+            doublings.append(Normal(last.mean + (last.mean - first.mean) / (k - 1), last.deviation))
+    rows = "".join(f"        {row},\n" for row in doublings)
+    # No context is free, so a cost of 0 means that the three lengths did not separate it.
+    contexts = [engine.context_cost for engine in engines if engine.context_cost > 0]
     return f"""// Written by tools/capacity/curve_prior.py, from {len(engines)} set-ups in the benchmarks of NVIDIA's
 // aiconfigurator (https://github.com/ai-dynamo/aiconfigurator, Apache-2.0).
 #include "model/curve_prior.hpp"
@@ -100,10 +113,10 @@ def source_of(engines: list[Engine]) -> str:
 namespace dynaplan::model {{
 
 const CurvePrior measured_prior{{
-    .growth = {{{{
+    .doubling_cost = {{{{
 {rows}    }}}},
     .correlation = {correlation(engines):.3f},
-    .context_cost = {log_normal([engine.context_cost for engine in engines])},
+    .context_cost = {log_normal(contexts)},
     .prompt_cost = {log_normal([engine.prompt_cost for engine in engines])},
 }};
 
@@ -122,7 +135,7 @@ def main() -> int:
         parser.error(f"cannot read {options.table} as aiconfigurator's silicon_sample.csv: {error!r}")
     kept = [sweeps for (model, *_), sweeps in sorted(setups.items()) if not options.without or options.without not in model]
     engines = [engine for sweeps in kept if (engine := engine_of(sweeps))]
-    if sum(0 in engine.growth for engine in engines) < FEWEST_SETUPS:
+    if len(engines) < FEWEST_SETUPS:
         parser.error(f"{options.table} has fewer than {FEWEST_SETUPS} set-ups with all three request lengths")
     print(source_of(engines), end="")
     return 0

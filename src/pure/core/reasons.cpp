@@ -66,6 +66,7 @@ constexpr std::array<std::string_view, reason_count> names{
     "awaiting_gpus",
     "prefix_cache",
     "loss_reserve",
+    "capacity_unsure",
 };
 }  // namespace
 

@@ -71,8 +71,9 @@ enum class Reason : std::uint8_t {
     awaiting_gpus,
     prefix_cache,
     loss_reserve,
+    capacity_unsure,
 };
-inline constexpr int reason_count = static_cast<int>(Reason::loss_reserve) + 1;
+inline constexpr int reason_count = static_cast<int>(Reason::capacity_unsure) + 1;
 
 std::string_view to_string(Reason);
 std::optional<Reason> reason_from(std::string_view);

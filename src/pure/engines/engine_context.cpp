@@ -8,9 +8,14 @@ constexpr double kept_share = 0.9;  // per page with several requests; the lengt
 constexpr double least_shared_share = 0.1;  // of the input; less may be an error of the mean lengths
 constexpr double most_shared_share = 0.99;  // of a context; each request has at least a block of its own
 
+// A model with a sliding window or a recurrent state has two pools. SGLang's share is that of the fuller one,
+// and its tokens may be those of the other.
 double cache_in_use(const wire::Quantities& q, double capacity) {
-    return q.has(wire::Quantity::kv_tokens) ? q[wire::Quantity::kv_tokens]
-                                            : q[wire::Quantity::kv_usage] * capacity;
+    constexpr double rounding = 0.01;  // older versions print two digits
+    const double share = q[wire::Quantity::kv_usage];
+    return q.has(wire::Quantity::kv_tokens)
+               ? std::max(q[wire::Quantity::kv_tokens], (share - rounding) * capacity)
+               : share * capacity;
 }
 
 // A decode engine allocates a request's KV before the transfer, which waits for a prefill engine.

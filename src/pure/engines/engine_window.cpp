@@ -14,7 +14,7 @@ constexpr double continuous_requests = 4.0;  // this many do not all finish befo
 constexpr double longest_straddle_s = 1.0;   // of a pass that began before the window
 constexpr double longest_transfer_s = 60.0;  // KV that stays in use for longer is a stale gauge
 constexpr double usual_transfer_s = 1.0;     // of one request's KV from a prefill engine
-constexpr double usual_deferral_s = 0.05;    // to compile a grammar, or to load KV from a cache
+constexpr double longest_deferral_s = 5.0;   // to compile a grammar, or to load KV from a cache
 // Of the counted passes. The mean ITL exceeds the mean pass a little, because large batches take longer.
 constexpr double miscounted_share = 0.85;
 constexpr double share_smoothing = 0.2;  // per window
@@ -67,6 +67,8 @@ ScheduledRequests mean_scheduled(const PassTotals& t) {
 std::optional<WindowWork> EngineWindow::advance(WindowInput in) {
     using enum wire::Quantity;
     counters_.repair(in);
+    rate_ =
+        std::max(quotient(in.increase[requests], in.elapsed), rate_ * std::exp(-in.elapsed / busy_window_s));
     accumulate_counters(recent_, in.increase[requests] > 0.0 ? recent_share : 1.0, in.increase);
     accumulate_counters(in.increase, 1.0, std::exchange(carried_, {}));
     unspent_s_ += in.elapsed;
@@ -146,11 +148,12 @@ double EngineWindow::pass_tokens(const WindowInput& in, const PassTotals& t) {
     return std::floor(quotient(span.tokens - span.most_tokens, span.passes));
 }
 
-// Deferred requests are a queue if they stay, and are more than the usual deferrals explain.
+// Deferred requests are a queue if they stay, and pile up. A shorter wait costs no GPU time, and says
+// nothing about the limit of a batch.
 double EngineWindow::queue(const WindowInput& in) const {
     using enum wire::Quantity;
     const double rate = quotient(in.increase[requests], in.elapsed);
-    const double usual = rate * (in.prefills ? usual_deferral_s : usual_transfer_s);
+    const double usual = in.prefills ? rate_ * longest_deferral_s : rate * usual_transfer_s;
     return queued_in(in.now) +
            std::max(0.0, std::round(std::min(in.before[deferred], in.now[deferred]) - usual));
 }
@@ -234,6 +237,22 @@ double EngineWindow::prefill_seconds(const WindowInput& in, const PassTotals& t)
            (t.prompt_tokens + t.cached_tokens) / input_length(in);
 }
 
+// An engine that always has requests is always busy. If its ITL covers clearly less of that time, it is too
+// low, and this returns by what factor.
+double EngineWindow::timed_share(const WindowInput& in, const PassTotals& t, double itl_s) {
+    using enum wire::Quantity;
+    constexpr double least_share = 0.8;  // passes that straddle two windows explain the rest
+    constexpr double memory_s = 3.0 * busy_window_s;
+    if (std::min(in.before[running], in.now[running]) >= continuous_requests && t.decodes >= t.passes &&
+        in.increase[passes] > 0.0) {
+        const double kept = std::exp(-in.elapsed / memory_s);
+        continuous_s_ = kept * continuous_s_ + in.elapsed;
+        timed_s_ = kept * timed_s_ + itl_s * t.passes;
+    }
+    const double share = quotient(timed_s_, continuous_s_);
+    return continuous_s_ >= busy_window_s / 2.0 && share > 0.0 && share < least_share ? share : 1.0;
+}
+
 // Returns 0 if the page has no time for the passes.
 double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t, bool queued) {
     const wire::Quantities& d = in.increase;
@@ -247,9 +266,10 @@ double EngineWindow::busy_seconds(const WindowInput& in, const PassTotals& t, bo
     if ((!own_itl || own_prompt_passes) && continuous && d[wire::Quantity::passes] > 0.0) {
         step_s_ = quotient(in.elapsed + quiet_s_, t.passes);
     } else {
-        step_s_ =
+        const double itl_s =
             quotient(d[wire::Quantity::itl_seconds] * std::max(1.0, in.now[wire::Quantity::accept_length]),
-                     d[wire::Quantity::itl_count], step_s_);
+                     d[wire::Quantity::itl_count]);
+        if (d[wire::Quantity::itl_count] > 0.0) step_s_ = itl_s / timed_share(in, t, itl_s);
     }
     // While some request decodes, the time between its tokens includes all prefill.
     const double decoding = step_s_ * std::min(t.passes, t.decodes);

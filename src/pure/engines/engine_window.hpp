@@ -27,6 +27,7 @@ private:
     [[nodiscard]] double pass_tokens(const WindowInput&, const PassTotals&);
     [[nodiscard]] double queue(const WindowInput&) const;
     [[nodiscard]] double busy_seconds(const WindowInput&, const PassTotals&, bool queued);
+    [[nodiscard]] double timed_share(const WindowInput&, const PassTotals&, double itl_s);
     [[nodiscard]] double prefill_seconds(const WindowInput&, const PassTotals&) const;
     [[nodiscard]] double input_length(const WindowInput&) const;
 
@@ -48,6 +49,11 @@ private:
     double unspent_s_ = 0.0;   // elapsed time that was not attributed to passes
     double step_s_ = 0.0;      // the latest time between two tokens of a request
     double busy_share_ = 0.0;  // of the recent time
+    double rate_ = 0.0;        // of the recent requests, per second
+    // Decayed sums over the windows in which requests always ran: their length, and the time that the ITL
+    // shows.
+    double continuous_s_ = 0.0;
+    double timed_s_ = 0.0;
     double real_share_ = 1.0;  // of the counted passes
     double chunked_ = 0.0;     // prompt tokens that were reported before the engine counted them
 };

@@ -108,6 +108,8 @@ public:
             e.advised_gpu_hours.least += own.least * gpus(role) * step_s() / seconds_per_hour;
             e.advised_gpu_hours.most += own.most * gpus(role) * step_s() / seconds_per_hour;
             e.over_seen = std::max(e.over_seen, 1.0 / load.carried);
+            if (!load.is_bound && load.cost.least_capacity * noticed_factor < load.cost.most_capacity)
+                e.capacity = {load.cost.least_capacity, load.cost.most_capacity};
             if (load.is_bound) e.doubts.insert(Doubt::capacity_bound);
             if (load.speed_spread > changed_factor) e.doubts.insert(Doubt::speed_changed);
         }
@@ -222,9 +224,11 @@ private:
         };
         const double error = error_factor * load.speed_spread;
         const double enough = reached_setting() ? replica_s(role) / step_s() : HUGE_VAL;
-        const double dearer = load.is_bound ? std::min(enough, scaled(error, true)) : scaled(error, false);
+        const double dearer = load.is_bound ? std::min(enough, scaled(error, true))
+                                            : scaled(std::max(error, 1.0 / load.cost.least_capacity), false);
         const double likely = advised.replica_steps();
-        return {std::min(likely, scaled(load.is_bound ? 0.0 : 1.0 / error, false)),
+        return {std::min(likely,
+                         scaled(load.is_bound ? 0.0 : 1.0 / std::max(error, load.cost.most_capacity), false)),
                 std::max({likely, dearer, std::min(enough, replicas_at_lowest_limit(role))})};
     }
 

@@ -94,7 +94,8 @@ struct Estimate {
     std::optional<double> ttft_s{};
     std::optional<double> itl_s{};
     double startup_s = 0.0;
-    double over_seen = 1.0;  // the capacity of a replica over the most that one has carried
+    double over_seen = 1.0;           // the capacity of a replica over the most that one has carried
+    std::optional<Range> capacity{};  // over the likely one, if that is far beyond what was seen
     std::optional<FleetFigures> actual{};
     std::optional<Range> actual_attainment{};  // as far as the buckets of the histograms tell
     double attainment_overlap = 0.0;  // the part of that range that requests which miss both targets cause

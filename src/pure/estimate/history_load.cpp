@@ -37,8 +37,6 @@ public:
         const model::PassFit& fit =
             model_.with_prefill().ready() ? model_.with_prefill() : model_.without_prefill();
         w.busy = w.modelled = w.predicted = w.passes * fit(shape);
-        w.first_bend = w.passes * std::min(shape.batch, model::PassFit::bend_batches[0]);
-        w.second_bend = w.passes * std::min(shape.batch, model::PassFit::bend_batches[1]);
         return w;
     }
 
@@ -84,13 +82,15 @@ Cost cost_of(const model::PassModel& model, const std::vector<StepWork>& steps, 
     cost.limits = limits_of(steps);
     const plan::pipeline::Targets within{targets.ttft.value_or(no_target_s),
                                          targets.itl.value_or(no_target_s)};
-    cost.update(model, mix, within, 0.0);
+    constexpr double many_passes = 1000.0;
+    const auto curve = model::CurveEstimator::of(model.samples(), many_passes);
+    cost.update(model, curve, mix, within, 0.0);
     // The size of the fleet matters to how often prompts follow each other on one engine.
     double seconds = 0.0;
     for (const StepWork& s : steps) seconds += s.engines > 0.0 ? 1.0 : 0.0;
     constexpr double most_engines = 1000.0;
     const double engines = std::min(most_engines, std::ceil(cost.load(mix) / seconds) + 1.0);
-    cost.update(model, mix, within, 0.0,
+    cost.update(model, curve, mix, within, 0.0,
                 std::vector(static_cast<std::size_t>(engines), plan::pipeline::EngineTraits{cost.limits}));
     return cost;
 }

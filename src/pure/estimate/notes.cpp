@@ -21,6 +21,13 @@ std::string role_text(const CountedRole& role, const std::string& kind) {
     return text;
 }
 
+std::string capacity_text(const Estimate& e) {
+    if (!e.capacity) return {};
+    const auto percent = [](double share) { return std::to_string(std::llround(100.0 * share)) + "%"; };
+    return "; it can probably carry " + percent(e.capacity->least) + " to " + percent(e.capacity->most) +
+           " of that";
+}
+
 std::string note_of(Doubt doubt, const Estimate& e) {
     switch (doubt) {
         case Doubt::unreadable: return "its metrics could not be read; see the warning";
@@ -45,7 +52,8 @@ std::string note_of(Doubt doubt, const Estimate& e) {
         case Doubt::far_beyond_seen:
         case Doubt::beyond_seen:
             return "the likely figure assumes that a replica carries " +
-                   wire::brief(std::ceil(100.0 * (e.over_seen - 1.0))) + "% more than one ever did";
+                   wire::brief(std::ceil(100.0 * (e.over_seen - 1.0))) + "% more than one ever did" +
+                   capacity_text(e);
         case Doubt::below_setting: return "with Dynaplan, the attainment would have been below the setting";
         case Doubt::gaps: return "over a tenth of the time has no data, and counts for neither fleet";
         case Doubt::under_a_week: return "less than a week can miss a weekly peak";

@@ -146,8 +146,8 @@ std::string demand_sentence(const RoleWhy& y, const Stages& s) {
     std::string out =
         " Demand: the load is " + (demand.load ? wire::brief(*demand.load) + " replicas" : "unknown");
     if (demand.load && !from_traffic) out += rate_of_load(y, *demand.load);
-    if (demand.most_load)
-        out += ", or up to " + wire::brief(*demand.most_load) + " with work that is not measured";
+    const char* doubt = s.capacity.rps_min ? " at the least capacity" : " with work that is not measured";
+    if (demand.most_load) out += ", or up to " + wire::brief(*demand.most_load) + doubt;
     if (from_traffic && y.demand_rps) {
         out += ", and traffic metrics forecast " + wire::brief(*y.demand_rps) + " requests/s";
     } else if (demand.forecast) {
@@ -171,11 +171,15 @@ std::optional<double> need_of(const Stages& s) {
 }
 
 std::string capacity_sentence(const RoleWhy& y, const Stages& s) {
+    constexpr double rounding = 0.005;
     const CapacityResult& capacity = s.capacity;
     if (!y.engine_rps && !capacity.utilization && !y.best_reachable) return " Capacity: unknown.";
     std::string out = " Capacity: " + capacity_clause(y, capacity);
     if (capacity.utilization) out += ", planned utilization is " + wire::percent(*capacity.utilization);
     if (const auto need = need_of(s)) out += ", so the forecast needs " + wire::brief(*need) + " replicas";
+    if (s.recommend.reason == Reason::no_change && s.pools.empty() &&
+        need_of(s) > static_cast<double>(s.recommend.replicas.count()) + rounding)
+        out += ", but that is still a guess, and requests are in time";
     if (capacity.learned_limit)
         out += "; a trial showed that " + learned_limit_clause(*capacity.learned_limit) +
                ", which the utilization includes";

@@ -132,6 +132,9 @@ ReasonText reason_text(Reason reason) {
                     "their node can go, or a pod needs their GPUs"};
         case prefix_cache: return {"fewer replicas would lose too many prefix cache hits"};
         case loss_reserve: return {"replicas keep being lost, so some are kept in reserve"};
+        case capacity_unsure:
+            return {"fewer replicas would not be enough at the lower end of the capacity's range",
+                    "larger batches narrow that range, or the load falls"};
         case awaiting_gpus: return {"other pods are freeing GPUs for the new replicas", "they are gone"};
         case step_capped: return {"the step size is limited", "the next step is due"};
         case budget_capped: return {"the GPU budget is exhausted", bounds};

@@ -6,18 +6,17 @@
 
 namespace dynaplan::model {
 
-// All figures are natural logarithms.
+// Each cost is a share of a pass of one request, and is given by its natural logarithm.
 struct CurvePrior {
     static constexpr std::size_t doublings = 10;
-    static constexpr std::size_t reference_knot = 2;  // the costs are shares of a pass of 4 requests
     struct Normal {
         double mean = 0.0;
         double deviation = 0.0;
     };
-    std::array<Normal, doublings> growth{};  // of a pass with each doubling of the batch, from 1 request
-    double correlation = 0.0;                // of any two of these
-    Normal context_cost;                     // of a KV token
-    Normal prompt_cost;                      // of a prompt token
+    std::array<Normal, doublings> doubling_cost{};  // of each doubling of the batch, from 1 request
+    double correlation = 0.0;                       // of two successive ones
+    Normal context_cost;                            // of a KV token
+    Normal prompt_cost;                             // of a prompt token
 };
 
 extern const CurvePrior measured_prior;

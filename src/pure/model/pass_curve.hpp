@@ -1,9 +1,8 @@
 // Learns how long a decode pass takes at any batch, and how sure that is.
 //
-// A pass takes a time that depends on its batch, plus a time for each KV token and each prompt token. The
-// first is linear between batches of 1, 2, 4 and so on. A Kalman filter holds the logarithms of all these
-// times. It starts from a prior that was measured on real GPUs, so passes of one size also tell something
-// about the others. The speed drifts, and the shape slowly returns to the prior.
+// The time of a pass is a sum of costs: for the first request, for each doubling of the batch, and for each
+// request, KV token and prompt token. A Bayesian regression finds them. Its prior was measured on real GPUs,
+// and tells what the passes have not shown yet. The costs may drift, so old passes count less.
 #pragma once
 
 #include <array>
@@ -45,19 +44,20 @@ struct PassTimes {
     }
 };
 
-// At each batch, the true time is between the fast and the slow one nine times in ten.
-struct CurveRange {
-    PassCurve fast;
-    PassCurve likely;
-    PassCurve slow;
+// The true time is between the fast and the slow one nine times in ten.
+template <class Time>
+struct TimeRange {
+    Time fast{};
+    Time likely{};
+    Time slow{};
 };
 
 class CurveEstimator {
 public:
-    static constexpr std::size_t size = PassCurve::knots + 2;
+    static constexpr std::size_t size = PassCurve::knots + 3;
 
-    explicit CurveEstimator(const CurvePrior& prior = measured_prior) : prior_{&prior} {}
-
+    // Each sample is the mean of so many passes.
+    [[nodiscard]] static CurveEstimator of(std::span<const PassSample>, double passes = 1.0);
     // Learns from passes that were run before those of the open interval.
     void start_from(std::span<const PassSample>);
     // Takes `passes` passes with this mean shape and time.
@@ -68,11 +68,12 @@ public:
 
     [[nodiscard]] bool ready() const { return ready_; }
     [[nodiscard]] PassTimes likely() const;
-    [[nodiscard]] CurveRange range(const RequestTokens&) const;
+    [[nodiscard]] TimeRange<double> seconds(const PassShape&) const;
+    [[nodiscard]] TimeRange<PassCurve> range(const RequestTokens&) const;
 
     template <class Archive>
     void archive(Archive& a) {
-        a(ready_, mean_, covariance_, surprise_, undrifted_s_, open_);
+        a(ready_, information_, evidence_, costs_, covariance_, surprise_, undrifted_s_, open_);
     }
 
 private:
@@ -88,14 +89,17 @@ private:
         }
     };
     void start();
-    void drift(double elapsed);
-    void notice_new_speed();
-    void learn(const Group&);
+    void drift(double speed_variance, double cost_variance);
+    bool notice_new_speed();
+    bool learn(const Group&);
+    void solve();
 
-    const CurvePrior* prior_;
     bool ready_ = false;
-    std::array<double, size> mean_{};
-    std::array<double, size * size> covariance_{};
+    // The normal equations of all passes so far, without the prior.
+    std::array<double, size * size> information_{};
+    std::array<double, size> evidence_{};
+    std::array<double, size> costs_{};              // the likeliest, in seconds,
+    std::array<double, size * size> covariance_{};  // and that of their logarithms
     double surprise_ = 0.0;  // the logarithm of the last interval's time over the expected one
     double undrifted_s_ = 0.0;
     std::vector<Group> open_;

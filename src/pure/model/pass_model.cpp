@@ -66,16 +66,6 @@ bool PassModel::only_from_quiet_times() const {
             std::ranges::all_of(samples, [](const PassSample& s) { return s.shape.batch <= tiny_batch; }));
 }
 
-const PassFit& PassModel::for_mean_decode() const {
-    constexpr std::int64_t least_samples = 8;
-    constexpr double least_batch = 2.0;  // batches of 1 cannot tell the fixed cost from the work
-    const bool enough = decode_.fit.ready() && decode_.fit.fixed_measured() &&
-                        decode_.store.size() >= least_samples &&
-                        std::ranges::any_of(decode_.store.slots(),
-                                            [](const PassSample& s) { return s.shape.batch >= least_batch; });
-    return enough && !only_from_quiet_times() ? decode_.fit : for_decode();
-}
-
 void PassModel::audit(Kind& kind, const PassSample& sample) {
     follow(drift_, sample.seconds / kind.fit(sample.shape));
     const double allowed = trusted_ ? error_max_ : error_max_ / 2.0;

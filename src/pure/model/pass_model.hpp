@@ -41,9 +41,6 @@ public:
         const bool enough = !prefill_.fit.ready() || 4 * decode_.store.size() >= prefill_.store.size();
         return decode_.fit.ready() && enough && !only_from_quiet_times() ? decode_.fit : prefill_.fit;
     }
-    // The same for the mean passes of scraped engines. Those with prefill blur the fixed cost, so a few
-    // without it are worth more.
-    [[nodiscard]] const PassFit& for_mean_decode() const;
     [[nodiscard]] const PassFit& fit_for(const PassShape& s) const {
         return s.has_prefill() ? prefill_.fit : decode_.fit;
     }

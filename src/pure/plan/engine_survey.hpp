@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/stages.hpp"
-#include "model/pass_fit.hpp"
+#include "model/pass_curve.hpp"
 
 namespace dynaplan::plan {
 
@@ -16,6 +16,8 @@ struct EngineCapacity {
     double rps = 0.0;  // 0 if it misses a target even when idle
     Bottleneck bottleneck = Bottleneck::compute;
     double batch = 0.0;  // decode requests at that rate
+    double least = 1.0;  // the ends of its range, as factors on `rps`
+    double most = 1.0;
 };
 
 struct EngineSurvey {
@@ -25,6 +27,9 @@ struct EngineSurvey {
     std::function<std::optional<Seconds>(const model::PassShape&)> pass_time = [](const model::PassShape&) {
         return std::nullopt;
     };
+    // The same for passes with decodes, in seconds and with their range.
+    std::function<std::optional<model::TimeRange<double>>(const model::PassShape&)> pass_range =
+        [](const model::PassShape&) { return std::nullopt; };
     std::optional<std::size_t> pool;  // its position in the configuration
     std::optional<EngineCapacity> capacity;
 };

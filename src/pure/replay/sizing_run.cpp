@@ -165,9 +165,10 @@ RoleSizing sizing_of(const std::vector<Tick>& ticks, const std::string& cause) {
         s.best_reachable_itl = Millis{best->typical};
     if (const auto share = summarize(ticks, &Tick::long_prompt_share, majority_share))
         s.long_prompt_share = share->typical;
+    const bool guessed = summarize(ticks, &Tick::guessed_load, tolerated_share).has_value();
+    if (guessed) s.best_reachable_itl.reset();
     // The planner then aims at a looser target. Its counts would pass for an answer to the given one.
     if (s.unreachable()) return s;
-    const bool guessed = summarize(ticks, &Tick::guessed_load, tolerated_share).has_value();
     if (!guessed) s.load = summarize(ticks, &Tick::load, majority_share);
     if (!s.load) {
         s.lack = guessed ? Lack::small_batches : Lack::passes;

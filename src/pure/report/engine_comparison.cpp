@@ -146,7 +146,13 @@ public:
             batches.push_back(std::lerp(1.0, end, static_cast<double>(i) / steps));
         std::ranges::sort(batches);
         for (const double batch : batches) {
-            if (const auto time = modelled_at(batch)) out.curve.push_back({batch, time->count()});
+            const auto time = modelled_at(batch);
+            if (!time) continue;
+            out.curve.push_back({batch, time->count()});
+            if (const auto range = range_of(scale_->shape(batch))) {
+                out.fastest.push_back({batch, time->count() * range->fast / range->likely});
+                out.slowest.push_back({batch, time->count() * range->slow / range->likely});
+            }
         }
     }
 
@@ -164,6 +170,9 @@ private:
         const double reach = reach_factor * (largest() - smallest());
         if (!covers(batch) && (batch < smallest() - reach || batch > largest() + reach)) return std::nullopt;
         return survey_->pass_time(scale_->shape(batch));
+    }
+    [[nodiscard]] std::optional<model::TimeRange<double>> range_of(const PassShape& shape) const {
+        return scale_->phase == Role::decode ? survey_->pass_range(shape) : std::nullopt;
     }
 
     const SurveyedEngine* survey_;
@@ -220,6 +229,8 @@ ComparedEngine without_times(const SurveyedEngine& survey) {
     };
     const bool measured = survey.capacity->rps > 0.0 && std::ranges::any_of(survey.passes, was_as_full);
     engine.capacity_rps = Figure{survey.capacity->rps, measured};
+    if (const plan::EngineCapacity& own = *survey.capacity; own.least < own.most)
+        engine.capacity_range = {own.least * own.rps, own.most * own.rps};
     engine.bottleneck = survey.capacity->bottleneck;
     return engine;
 }

@@ -3,6 +3,7 @@
 // It knows a pass-time model only by its answers, and checks those against the passes that the engine ran.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -39,6 +40,8 @@ struct PassTimes {
     std::vector<std::optional<Figure>> seconds;  // at each batch of the scale
     std::vector<PassPoint> passes;               // for a chart, like the next
     std::vector<PassPoint> curve;
+    std::vector<PassPoint> fastest;  // the range around the curve of decode passes
+    std::vector<PassPoint> slowest;
 };
 
 struct ComparedEngine {
@@ -48,6 +51,7 @@ struct ComparedEngine {
     std::vector<PassTimes> times;  // for each scale
     std::optional<Figure> speed;   // the median engine's pass time over its own
     std::optional<Figure> capacity_rps;
+    std::optional<std::array<double, 2>> capacity_range;  // its least and most
     std::optional<Bottleneck> bottleneck;
 };
 

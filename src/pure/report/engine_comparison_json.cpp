@@ -73,6 +73,10 @@ void write_compared_engine(wire::JsonWriter& w, const ComparedEngine& engine, co
     w.member_if("pool", engine.pool).member("silent", engine.silent);
     write_figure(w.key("speed"), engine.speed);
     write_figure(w.key("capacity_rps"), engine.capacity_rps);
+    if (const auto& range = engine.capacity_range) {
+        w.member("rps_min", with_three_decimals(range->front()));
+        w.member("rps_max", with_three_decimals(range->back()));
+    }
     if (engine.bottleneck) w.member("bottleneck", to_string(*engine.bottleneck));
     for (std::size_t i = 0; i < all.scales.size(); ++i) {
         const PassTimes& times = engine.times[i];
@@ -82,6 +86,8 @@ void write_compared_engine(wire::JsonWriter& w, const ComparedEngine& engine, co
         w.end_array();
         write_pass_points(w, "passes", times.passes);
         write_pass_points(w, "curve", times.curve);
+        write_pass_points(w, "curve_min", times.fastest);
+        write_pass_points(w, "curve_max", times.slowest);
         w.end_object();
     }
     w.end_object();

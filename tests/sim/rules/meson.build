@@ -1,6 +1,6 @@
 rig_lib = static_library('rig', 'rig.cpp', include_directories: include_directories('../..'), dependencies: [unattended_dep, test_dep])
 rules_test_units = custom_target(command: unify, output: units.format('rules_test').split(),
-  input: files('explanation_test.cpp', 'last_load_test.cpp', 'memory_test.cpp', 'obstacles_test.cpp', 'pool_changes_test.cpp', 'pools_test.cpp',
+  input: files('ceiling_test.cpp', 'explanation_test.cpp', 'last_load_test.cpp', 'memory_test.cpp', 'obstacles_test.cpp', 'pool_changes_test.cpp', 'pools_test.cpp',
     'rules_test.cpp', 'serving_test.cpp', 'trial_test.cpp', 'windup_test.cpp'))
 rules_test = executable('rules_test', rules_test_units, include_directories: include_directories('../..'),
   link_with: rig_lib, dependencies: [unattended_dep, explain_dep, test_dep])

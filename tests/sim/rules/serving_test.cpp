@@ -30,7 +30,12 @@ TEST_CASE("measured load: engines that become faster are not taken for idle") {
         fleet.run(1800);
         fleet.pool(0).set_slowness(slowness);
         const double load = fleet.load * fleet.replica_rps / fleet.pool().replica_rps();
-        CHECK(lowest_load(fleet, 900) >= 0.9 * load);
+        // The batches are now smaller than any before, so the capacity is known only after some steps down.
+        CHECK(fleet.run(1800) == 1.0);
+        INFO(fleet.history());
+        const DemandResult& demand = fleet.stages().demand;
+        CHECK(demand.most_load.value_or(demand.load.value()) >= 0.9 * load);
+        CHECK(static_cast<double>(fleet.target()) <= 1.2 * load + 1.0);
     }
 }
 
@@ -38,11 +43,12 @@ TEST_CASE("measured load: the time from a restart to the first report is not tak
     SteadyRig fleet{without_pools(10)};
     fleet.load = 8.0;
     fleet.run(600);
+    const double before = lowest_load(fleet, 60);
     fleet.planner.resume(at_seconds(fleet.now + 1));
     fleet.on_report = [](FpmArrived&) { return false; };
     fleet.run(step_s);
     fleet.on_report = {};
-    CHECK(lowest_load(fleet, 60) >= 0.9 * fleet.load);
+    CHECK(lowest_load(fleet, 60) >= 0.95 * before);
 }
 
 TEST_CASE("safety: a restarting replica with a low index costs no serving replica") {

@@ -74,7 +74,7 @@ LatencyObserved outcomes(const Rig& fleet, double late_requests, double late_tok
 }  // namespace
 
 TEST_CASE("wind-up: none from a target that an idle engine misses, and the reason says so") {
-    check_no_windup(3, [](Rig& fleet, Sample& s) {
+    check_no_windup(4, [](Rig& fleet, Sample& s) {
         fleet.feed(ConfigChanged{{{"itl", 1000.0 * s.base_s * s.between(0.7, 0.95)}}});
         fleet.serve(usual_load(s), during_s);
         CHECK(fleet.gave(Reason::sla_unreachable));

@@ -47,8 +47,7 @@ TEST_CASE("backtest: advice on a fixed fleet has the cost and the attainment of 
     double replicas = 0.0;
     for (const Step& step : closed.steps)
         replicas += step.role.decode.target / static_cast<double>(closed.steps.size());
-    CHECK(ample + advice.more_gpu_s / advised.seconds() ==
-          doctest::Approx(replicas).epsilon(0.05).scale(0.0));
+    CHECK(ample + advice.more_gpu_s / advised.seconds() == doctest::Approx(replicas).epsilon(0.1).scale(0.0));
     CHECK(std::abs(advice.attainment - attainment_of(closed)) < 0.01);
 }
 

@@ -28,6 +28,7 @@ constexpr double calm_s = 48.0 * hour_s;
 constexpr std::array may_differ{
     // Bounded histories of measurements. The pass times that follow from the samples are compared.
     "LoadSeries.1;", "Recurrence.0;", "Calendar.0;", "PassStore.", "PassFit.", "Work.24;",
+    "CurveEstimator.1;", "CurveEstimator.2;", "CurveEstimator.4;",
     // The backtest's sums of 3 days, and the choice between forecasts and windows of about equal cost. The margin, the
     // minimum and the load factor that follow from them are compared.
     "Candidates.", "Open.", "Incidents.", "Tuner.4;", "Tuner.8;", "Tuner.10;", "Candidate.0;", "Candidate.1;", "Tuning.0;", "Tuning.2;",

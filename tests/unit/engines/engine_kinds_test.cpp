@@ -51,8 +51,9 @@ Scraped scrape_for(int seconds, const std::string& prefix, const PageAt& page_at
         if (!out.last.outcome) continue;
         out.silent += out.last.reports.empty() ? 1.0 : 0.0;
         for (const FpmArrived& report : out.last.reports) {
-            for (const auto member : {&PassTotals::passes, &PassTotals::seconds, &PassTotals::requests,
-                                      &PassTotals::prompt_tokens, &PassTotals::decodes})
+            for (const auto member :
+                 {&PassTotals::passes, &PassTotals::seconds, &PassTotals::requests,
+                  &PassTotals::prompt_tokens, &PassTotals::decodes, &PassTotals::kv_tokens})
                 out.sum.*member += report.totals.value_or(PassTotals{}).*member;
         }
         for (const EventBody& event : outcomes.add("w", out.last.role, *out.last.outcome, Seconds{s})) {
@@ -96,18 +97,44 @@ double count_up_to(const LatencyHistogram& histogram, double ms) {
 
 }  // namespace
 
-TEST_CASE("engine kinds: deferred requests are a queue if they stay, but not during KV transfers") {
+TEST_CASE("engine kinds: deferred requests are a queue if they pile up, but not while they load their KV") {
     const auto deferring = [](const std::function<double(double)>& count) {
         return [count](double s) {
             return busy_vllm(s, {{"num_requests_waiting", count(s)},
                                  {R"(num_requests_waiting_by_reason{reason="deferred"})", count(s)}});
         };
     };
-    CHECK(scrape_for(10, "vllm:", deferring([](double s) { return 30 * s; })).queue() == 270);
-    CHECK(scrape_for(10, "vllm:", deferring([](double) { return 4; })).queue() == 4);
-    CHECK(scrape_for(10, "vllm:", deferring([](double s) { return s < 10 ? 0 : 9; })).queue() == 0);
+    CHECK(scrape_for(10, "vllm:", deferring([](double s) { return 30 * s; })).queue() == 250);
+    CHECK(scrape_for(10, "vllm:", deferring([](double) { return 40; })).queue() == 20);
+    for (const double wait_s : {0.5, 1.5, 4.0})
+        CHECK(scrape_for(10, "vllm:", deferring([wait_s](double) { return 4 * wait_s; })).queue() == 0);
+    CHECK(scrape_for(10, "vllm:", deferring([](double s) { return s < 10 ? 0 : 90; })).queue() == 0);
     CHECK(scrape_for(10, "vllm:", deferring([](double) { return 4; }), {"w", Role::decode, false}).queue() ==
           0);
+}
+
+TEST_CASE("engine kinds: an engine that always has requests is busy, whatever its ITL says") {
+    for (const double shown : {1.0, 0.7, 0.5, 0.001}) {
+        const auto page = [shown](double s) {
+            return busy_vllm(s, {{"inter_token_latency_seconds_sum", shown * 10 * s}});
+        };
+        CHECK(scrape_for(200, "vllm:", page).sum.seconds == doctest::Approx(200.0).epsilon(0.03));
+    }
+}
+
+TEST_CASE("engine kinds: the fuller of SGLang's two pools tells how many requests fit") {
+    const auto share_in_use = [](double usage) {
+        const auto page = [usage](double s) {
+            PageValues values = sglang_rank(s, 0, 24, 50);
+            values.merge(PageValues{{R"(num_used_tokens{dp_rank="0"})", 10'000},
+                                    {R"(max_total_num_tokens{dp_rank="0"})", 100'000},
+                                    {R"(token_usage{dp_rank="0"})", usage}});
+            return values;
+        };
+        return scrape_for(10, "sglang:", page).sum.kv_tokens / (10 * 50) / 100'000;
+    };
+    CHECK(share_in_use(0.1) == doctest::Approx(0.1));
+    CHECK(share_in_use(0.98) == doctest::Approx(0.98).epsilon(0.02));
 }
 
 TEST_CASE("engine kinds: a long prompt counts once and in full, while the KV cache fills") {

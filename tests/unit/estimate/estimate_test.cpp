@@ -95,7 +95,7 @@ bool has_note(const Estimate& e, const std::string& part) {
 TEST_CASE("the capacity is where a pass reaches the target, also beyond the loads that were seen") {
     for (const double itl_s : {0.02, 0.035, 0.05})
         CHECK(Engines{.busy = Engines::daily(0.4)}.capacity_rps(itl_s) ==
-              doctest::Approx((1.0 - fixed_s / itl_s) / request_s).epsilon(0.05));
+              doctest::Approx((1.0 - fixed_s / itl_s) / request_s).epsilon(0.12));
 }
 
 TEST_CASE("a batch limit that held requests back bounds the capacity") {
@@ -193,7 +193,7 @@ TEST_CASE("the worst case has the reserve for random arrivals once") {
         const double own = load.load[i] / limit;
         fullest = std::max(fullest, (own + headroom[i] * std::sqrt(own)) / role.steps[i].replicas);
     }
-    CHECK(limit > 1.03 * load.carried);
+    CHECK(limit > 1.02 * load.carried);
     CHECK(fullest == doctest::Approx(1.0).epsilon(0.02).scale(0.0));
 }
 

@@ -28,7 +28,9 @@ void run(CurveEstimator& estimator, const TimeOf& time_of, int low, int high, in
     }
 }
 
-model::CurveRange range_of(const CurveEstimator& estimator) { return estimator.range({context, 0.0}); }
+model::TimeRange<model::PassCurve> range_of(const CurveEstimator& estimator) {
+    return estimator.range({context, 0.0});
+}
 
 double width_at(const CurveEstimator& estimator, double batch) {
     return range_of(estimator).slow.at(batch) / range_of(estimator).fast.at(batch);
@@ -89,6 +91,20 @@ TEST_CASE("pass curve: it tells the time of prompts from that of the batch") {
     }
     CHECK(estimator.likely().prompt_token == near(2e-4, 0.05));
     CHECK(range_of(estimator).likely.at(8.0) == near(0.01, 0.02));
+}
+
+TEST_CASE("pass curve: a miscounted pass does not give a constant batch a slope") {
+    CurveEstimator exact;
+    CurveEstimator miscounted;
+    for (int i = 0; i < 2000; ++i) {
+        exact.add({{0.0, 0.0, 4.0, 4.0 * context}, 0.06}, 16.0);
+        exact.close(1.0);
+        const double passes = 15.0 + i % 3;
+        const double batch = 4.0 * 16.0 / passes;
+        miscounted.add({{0.0, 0.0, batch, batch * context}, 0.06 * 16.0 / passes}, passes);
+        miscounted.close(1.0);
+    }
+    CHECK(range_of(miscounted).likely.at(64.0) == near(range_of(exact).likely.at(64.0), 0.05));
 }
 
 TEST_CASE("pass curve: the largest batch within a time") {

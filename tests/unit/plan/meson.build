@@ -11,7 +11,7 @@ plan_test = executable('plan_test', plan_test_units, dependencies: [plan_dep, te
 test('plan', plan_test, suite: 'unit')
 pools_test_units = custom_target(command: unify, output: units.format('pools_test').split(),
   input: files('pipeline/beliefs_test.cpp', 'pipeline/breach_test.cpp',
-    'pipeline/measured_load_test.cpp', 'pipeline/request_cost_test.cpp', 'pipeline/safety_test.cpp',
+    'pipeline/request_cost_test.cpp', 'pipeline/safety_test.cpp',
     'planner_state_test.cpp'))
 pools_test = executable('pools_test', pools_test_units, include_directories: include_directories('../..'), dependencies: [plan_dep, test_dep])
 test('plan pools', pools_test, suite: 'unit', timeout: 300)

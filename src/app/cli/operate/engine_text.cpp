@@ -15,6 +15,11 @@ std::string marked_figure(const nlohmann::ordered_json& figure) {
     return (figure.value("measured", false) ? "" : "~") + figure_text(number_at(figure, "value"));
 }
 
+std::string capacity_range_text(const nlohmann::ordered_json& engine) {
+    if (!engine.contains("rps_min")) return "-";
+    return figure_text(number_at(engine, "rps_min")) + " to " + figure_text(number_at(engine, "rps_max"));
+}
+
 std::string engine_name(const nlohmann::ordered_json& engine, bool with_rank) {
     return engine.value("worker_id", "") + (with_rank ? '/' + engine.at("dp_rank").dump() : "") +
            (engine.value("silent", false) ? " (silent)" : "");
@@ -31,7 +36,7 @@ std::string pass_table(const nlohmann::ordered_json& engines, const std::string&
     if (has_pools) rows.back().emplace_back("POOL");
     for (const auto& batch : batches) rows.back().push_back("AT " + batch.dump());
     rows.back().emplace_back("LARGEST");
-    if (is_first) rows.back().insert(rows.back().end(), {"SPEED", "CAPACITY", "BOTTLENECK"});
+    if (is_first) rows.back().insert(rows.back().end(), {"SPEED", "CAPACITY", "RANGE", "BOTTLENECK"});
     for (const auto& engine : engines) {
         TextRow& row = rows.emplace_back(1, engine_name(engine, has_ranks));
         if (has_pools) row.push_back(engine.value("pool", "-"));
@@ -40,6 +45,7 @@ std::string pass_table(const nlohmann::ordered_json& engines, const std::string&
         if (!is_first) continue;
         row.push_back(marked_figure(engine.at("speed")));
         row.push_back(marked_figure(engine.at("capacity_rps")));
+        row.push_back(capacity_range_text(engine));
         row.push_back(engine.value("bottleneck", "-"));
     }
     return table_text(rows);
@@ -78,6 +84,7 @@ std::string engines_text(const nlohmann::ordered_json& answer) {
     if (!has_engines) return text;
     return text +
            "\nSPEED is relative to the median engine, and CAPACITY is in requests/s.\n"
+           "RANGE holds the true capacity about nine times in ten.\n"
            "A ~ marks an estimate that no measured pass confirms, and a - what is not known.\n";
 }
 

@@ -7,6 +7,7 @@ const ENGINES_EVERY_MS = 5000;
 const BATCH_NAMES = {requests: 'requests', prompt_tokens: 'prompt tokens'};
 
 const markedFigure = (figure) => figure ? `${figure.measured ? '' : '~'}${number(figure.value)}` : '–';
+const capacityRange = ({rps_min: least, rps_max: most}) => most ? `${number(least)} to ${number(most)}` : '–';
 
 function engineLabel(engine, list) {
   return engine.worker_id + (list.some(({dp_rank: rank}) => rank) ? `/${engine.dp_rank}` : '') + (engine.silent ? ' (silent)' : '');
@@ -14,7 +15,7 @@ function engineLabel(engine, list) {
 
 function passTraces(list, phase, unit) {
   return list.filter((engine) => engine[phase].passes).flatMap((engine, i) => {
-    const {passes, curve = []} = engine[phase];
+    const {passes, curve = [], curve_min: fastest = [], curve_max: slowest = []} = engine[phase];
     const name = plain(engineLabel(engine, list));
     const [from, to] = [passes[0][0], passes.at(-1)[0]];
     const trace = (points, what, more) => ({
@@ -24,6 +25,8 @@ function passTraces(list, phase, unit) {
     const line = (isPart, dash) => trace(curve.filter(([batch]) => isPart(batch)), 'by the model',
       {mode: 'lines', line: {color: look.color(`pool-${i}`), width: 1.8, dash}});
     return [
+      trace([...fastest, ...[...slowest].reverse()], '',
+        {mode: 'none', fill: 'toself', fillcolor: look.faint(`pool-${i}`, 0.12), hoverinfo: 'skip', hovertemplate: null}),
       trace(passes, 'measured', {mode: 'markers', showlegend: true, marker: {color: look.faint(`pool-${i}`, 0.6), size: 6}}),
       line((batch) => batch >= from && batch <= to, 'solid'), line((batch) => batch <= from, 'dot'), line((batch) => batch >= to, 'dot'),
     ];
@@ -37,12 +40,13 @@ function passTable(list, phase, {batches}, isFirst) {
   const columns = [
     'Engine', ...ifPools('Pool'), ...numberColumns(...batches.map((batch) => `At ${grouped.format(batch)}`), 'Largest batch'),
     ...ifFirst({name: 'Speed', kind: 'number', help: 'Relative to the median engine'},
-               {name: 'Requests/s', kind: 'number', help: 'Its capacity within the targets'}, 'Bottleneck'),
+               {name: 'Requests/s', kind: 'number', help: 'Its capacity within the targets'},
+               {name: 'Range', kind: 'number', help: 'Holds the true capacity about nine times in ten'}, 'Bottleneck'),
   ];
   return dataTable(`${capitalized(phase)} passes`, columns, list.slice(0, ENGINE_ROWS).map((engine) => [
     engineLabel(engine, list), ...ifPools(engine.pool ?? '–'), ...engine[phase].pass_ms.map(markedFigure),
     engine[phase].largest_batch === null ? '–' : grouped.format(engine[phase].largest_batch),
-    ...ifFirst(markedFigure(engine.speed), markedFigure(engine.capacity_rps), engine.bottleneck ?? '–'),
+    ...ifFirst(markedFigure(engine.speed), markedFigure(engine.capacity_rps), capacityRange(engine), engine.bottleneck ?? '–'),
   ]));
 }
 
@@ -62,7 +66,8 @@ function drawPasses({engines: list, note: remark}, phase, scale, isFirst) {
   const traces = passTraces(list, phase, unit);
   const charted = traces.filter(({showlegend}) => showlegend).length;
   card.querySelector('p').textContent = [
-    traces.length ? "Dots are measured passes, and lines are each engine's model, dotted beyond its passes." : '', scale.note,
+    traces.length ? "Dots are measured passes, and lines are each engine's model, dotted beyond its passes." : '',
+    list.some((engine) => engine[phase].curve_min) ? 'Each band holds the true time about nine times in ten.' : '', scale.note,
     charted && charted < list.length ? `The chart has ${charted} of ${counted(list.length, 'engine')}.` : '',
   ].filter(Boolean).join(' ');
   const cut = list.length > ENGINE_ROWS ? ` These are the ${ENGINE_ROWS} slowest; dynaplan status --engines lists all.` : '';

@@ -22,6 +22,7 @@ const REASONS = {
   batch_draining: {text: 'Waiting for batch requests to end'},
   spare_kept: {text: 'Spare replicas stay while their nodes must stay'},
   prefix_cache: {text: 'Replicas for the prefix cache'},
+  capacity_unsure: {text: 'The capacity is not known well enough for fewer replicas'},
   loss_reserve: {text: 'Spare replicas, because replicas keep being lost'},
   awaiting_gpus: {text: 'Waiting for other pods to free their GPUs'},
   latency_breach: {text: 'Latency above target'},

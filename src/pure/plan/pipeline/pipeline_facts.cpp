@@ -16,8 +16,12 @@ Needs needs_of_load(const Demand& demand, const Capacity& capacity, const RoleTi
     const auto replicas = [&](double load) {
         return std::optional{tick.replicas_for(capacity.engines_for(load))};
     };
-    return {std::max(replicas(demand.most()), std::min(floor, replicas(demand.traffic.counted_load))),
-            std::max(replicas(demand.forecast_with(demand.doubt.most())), floor)};
+    // The least capacity gets no headroom on top.
+    const std::optional at_least_capacity{tick.replicas_for(demand.most())};
+    const double more = demand.doubt.most() - demand.doubt.understated;
+    return {std::max({replicas(demand.load + more), at_least_capacity,
+                      std::min(floor, replicas(demand.traffic.counted_load))}),
+            std::max({replicas(demand.forecast_with(more)), at_least_capacity, floor})};
 }
 
 std::optional<Replicas> needed_for_demand(const Measurement& m) {

@@ -190,7 +190,11 @@ void Pipeline::survey_engine(Role role, EngineIndex engine, EngineSurvey& survey
 void Pipeline::survey_targets(TargetSurvey& survey) const {
     survey.ttft = percentiles_of(surveyed_.ttft_ms);
     survey.itl = percentiles_of(surveyed_.itl_ms);
-    survey.itl_guessed = has_decode(config_.mode) && state(Role::decode).meter.cost().guessed;
+    // Passes of one size do not prove what an idle engine takes.
+    const Meter& meter = state(Role::decode).meter;
+    const bool unproved =
+        meter.cost().itl_unreachable() && !meter.model().typical().for_decode().fixed_measured();
+    survey.itl_guessed = has_decode(config_.mode) && (meter.cost().guessed || unproved);
     std::vector<SurveyedRole> roles;
     for (const Role role : roles_) {
         const std::optional<SurveyedDemand>& demand = surveyed_.demand[role];

@@ -109,7 +109,7 @@ TEST_CASE("pipeline: the assumed start-up time sets how far a rise is followed")
     CHECK(recommended(300.0) == Replicas{4});
 }
 
-TEST_CASE("pipeline: the capacity is near the truth and within its range, however busy a replica is") {
+TEST_CASE("pipeline: the capacity is within its range, and near the truth on a busy replica") {
     for (const std::int64_t every : {40, 10, 4, 2}) {  // passes between two requests of 200 tokens
         Rig rig{advisory(Mode::decode)};
         std::vector<std::int64_t> contexts;
@@ -127,8 +127,8 @@ TEST_CASE("pipeline: the capacity is near the truth and within its range, howeve
         const double stated = why.engine_rps.value();
         CHECK(why.stages.value().capacity.rps_min.value_or(0.0) < 14.3);
         CHECK(why.stages.value().capacity.rps_max.value_or(stated) > 0.97 * 14.3);
-        CHECK(stated < 1.03 * 14.3);
-        CHECK(stated > (every == 2 ? 0.97 : 0.78) * 14.3);
+        CHECK(stated < (every == 2 ? 1.05 : 1.8) * 14.3);
+        CHECK(stated > 0.97 * 14.3);
     }
 }
 

@@ -8,7 +8,7 @@ constexpr double most_tokens = 1e7;  // longer than any context
 
 // Of a decode pass on an engine at its limit, by Little's law.
 double full_pass_s(const Cost& cost) {
-    const double pass = ratio(cost.batch * cost.per_request, cost.decode_passes * cost.share * cost.doubt);
+    const double pass = ratio(cost.batch * cost.per_request, cost.decode_passes * cost.share);
     return std::min(pass, cost.overhead * cost.planned.pass);
 }
 

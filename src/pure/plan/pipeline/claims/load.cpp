@@ -19,10 +19,23 @@ Replicas with_backlog(const Demand& demand, const Capacity& capacity, const Role
     return tick.replicas_for(base + extra - tick.ranks / 2.0);
 }
 
+// Requests are in time, and the replicas may be enough: the first requests tell little about the load, and
+// small batches little about the capacity.
+bool is_only_a_guess(const Facts& facts) {
+    const RoleTick& tick = facts.tick;
+    const Demand& demand = facts.demand;
+    const Capacity& capacity = facts.capacity;
+    if (tick.fleet.breach || demand.overloaded || facts.growth.symptom || capacity.utilization) return false;
+    if (demand.filling) return demand.forecast < full_share * tick.ready_engines();
+    return capacity.usable_share >= 1.0 && capacity.is_unsure() &&
+           tick.replicas_for(capacity.engines_for(demand.forecast / capacity.most)) <= tick.ready;
+}
+
 // An order covers the time until the next one can be ready.
 Replicas for_forecast(const Facts& facts, const Outlook& outlook) {
     const RoleTick& tick = facts.tick;
     const Replicas needed = tick.replicas_for(facts.capacity.engines_for(facts.demand.forecast));
+    if (is_only_a_guess(facts)) return std::min(needed, std::max(tick.counted_replicas, Replicas{1}));
     const Replicas order = tick.replicas_for(facts.capacity.engines_for(outlook.load));
     return (outlook.ordering ? order : needed) > tick.counted_replicas ? order : needed;
 }
@@ -55,6 +68,10 @@ ReplicaClaim load_claim(const Facts& facts, const Outlook& outlook, const Planne
     const auto raise = [&](Replicas count, Reason reason) {
         if (count > claim.replicas) claim = {count, reason};
     };
+    // What a scale-down could not remove is replaced when it is lost.
+    if (const Replicas kept = std::min(tick.desired(), facts.at_least_capacity());
+        kept > tick.counted_replicas)
+        raise(kept, Reason::capacity_unsure);
     if (facts.breach) {
         raise(tick.counted_replicas, Reason::scaling_in_progress);
         // A load that fills the ready replicas needs one more, whatever was ordered for it and has not come.

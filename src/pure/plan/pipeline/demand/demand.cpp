@@ -26,6 +26,14 @@ double flat_out_share(double engines) {
     return 1.0 - std::min(most_jitter, least_headroom / std::sqrt(engines));
 }
 
+// By how much the load is higher at the least capacity. A narrow range is that of the measurement itself, and
+// the margin covers it.
+double understated_share(const Cost& cost) {
+    constexpr double narrow_share = 0.07;
+    const double share = 1.0 / cost.least_capacity - 1.0;
+    return std::clamp(2.0 * (share - narrow_share), 0.0, share);
+}
+
 // Whether the batches have grown by more than chance.
 bool are_filling(const Work& work) {
     const double in_flight = ratio(work.decode_time, work.elapsed);
@@ -139,11 +147,8 @@ std::optional<Arrivals> DemandStage::measure(Work work, double upstream_requests
             are_filling(work) ? (implied_work(work, cost) - work_to_come(work, cost, tick)) / work.elapsed
                               : 0.0;
         filling_ = std::max(unfilled, filling_ * std::exp(-work.elapsed / swing_window_s));
-        understated_ = std::max(cost.understated(work) / work.elapsed,
-                                understated_ * std::exp(-work.elapsed / level_window_s));
-        for (double* doubt : {&filling_, &understated_}) {
-            if (*doubt < negligible_load) *doubt = 0.0;
-        }
+        if (filling_ < negligible_load) filling_ = 0.0;
+        understated_ = understated_share(cost);
         random_swing_ = cost.random_swing();
         request_cost_.measure(cost.per_request, work.requests, work.elapsed);
         // Engines that run flat out without reporting a queue have one somewhere else.
@@ -189,7 +194,7 @@ void DemandStage::widen(Demand& d, const RoleTick& tick) const {
     const double silent = tick.ready_engines() * (1.0 - 1.0 / coverage_);
     const double last = all_heard_.load * std::min(1.0, ratio(silent, all_heard_.engines));
     d.doubt.filling = filling_;
-    d.doubt.understated = understated_;
+    d.doubt.understated = d.load * understated_;
     d.doubt.implied = d.load * (coverage_ - 1.0);
     d.doubt.unheard = std::max(d.doubt.implied, last);
     d.doubt.late = d.load * ratio(static_cast<double>(tick.restraint.may_serve.count()),
@@ -372,7 +377,6 @@ void DemandStage::scale(double factor) {
     all_heard_.load *= factor;
     heard_.load *= factor;
     filling_ *= factor;
-    understated_ *= factor;
 }
 
 }  // namespace dynaplan::plan::pipeline

@@ -23,7 +23,7 @@ struct LoadDoubt {
     double implied = 0.0;      // if the engines that are not heard work like the others
     double unheard = 0.0;      // that, or their last load if it was higher
     double filling = 0.0;      // that arriving requests imply, and that the batches do not show yet
-    double understated = 0.0;  // if the engines have become faster, and their fixed cost is not known yet
+    double understated = 0.0;  // if a replica has the least capacity
     double late = 0.0;         // if the replicas that seem not to have started work like the others
     BatchDoubt batch;
 
@@ -111,8 +111,8 @@ public:
         a.added(gone_list, gone, gone, gone, gone, gone, gone, tokens_per_s_, busy_share_, request_s_,
                 request_cost_.load, earlier_evidence, gone_flag, gone_flag, gone_list, error_, last_load_,
                 request_cost_.evidence, patterns_.calendar, coverage_, all_heard_.load, all_heard_.engines,
-                heard_.load, heard_.engines, filling_, understated_, ready_.last, ready_.settled,
-                ready_.rose_at);
+                heard_.load, heard_.engines, filling_, gone, ready_.last, ready_.settled, ready_.rose_at,
+                understated_);
         if (earlier_evidence > 0.0) request_cost_.convert_evidence(earlier_evidence);
     }
 
@@ -163,9 +163,9 @@ private:
     struct {
         double load = 0.0;
         double engines = 0.0;
-    } heard_;               // when any engine last was
-    double filling_ = 0.0;  // as in LoadDoubt, like the next
-    double understated_ = 0.0;
+    } heard_;                   // when any engine last was
+    double filling_ = 0.0;      // as in LoadDoubt,
+    double understated_ = 0.0;  // but this one as a share of the load
     double saturated_s_ = 0.0;
     double hidden_for_s_ = 0.0;  // until the attainment is believed again after saturation
     double random_swing_ = 0.0;

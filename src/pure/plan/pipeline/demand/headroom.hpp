@@ -18,10 +18,16 @@ struct Capacity {
     double relief = 0.0;                // the share of the headroom that the attainment does not need
     double usable_share = 1.0;          // of an engine; less where a trial has shown a limit
     double carried = 0.0;               // the highest load that an engine has been seen to serve in time
+    double most = 1.0;                  // the upper end of the capacity's range, over the likely capacity
     bool unreachable = false;
     bool guessed = false;              // no pass that was seen supports it
     std::optional<double> attainment;  // estimated
 
+    // The range is so wide that an order for the likely capacity may be far too large.
+    [[nodiscard]] bool is_unsure() const {
+        constexpr double wide_factor = 1.3;
+        return guessed || most > wide_factor;
+    }
     // The engines that serve this load within the targets; not rounded.
     [[nodiscard]] double engines_for(double load) const;
 };

@@ -30,6 +30,11 @@ struct Measurement : Reports {
     bool breach = false;  // of the engines: sudden and severe, or lasting
 
     // The tuner counts replicas without a learned limit.
+    // The replicas for the present load if each has the least capacity, or 0 if that is about the likely one.
+    [[nodiscard]] Replicas at_least_capacity() const {
+        if (demand.doubt.understated <= 0.0) return Replicas{0};
+        return tick.replicas_for(demand.load + demand.doubt.likely() + demand.doubt.understated);
+    }
     [[nodiscard]] Replicas tuned_minimum() const {
         return tick.replicas_for(static_cast<double>(demand.minimum.count()) * tick.ranks /
                                  capacity.usable_share);

@@ -56,6 +56,16 @@ Replicas enough_for_hits(const Facts& facts, const EnoughWith& enough_with) {
     return Replicas{count};
 }
 
+// A very wide range comes from passes that hardly grow with the batch. That may be a floor, which ends at any
+// batch, so the step is then a share of what has been carried.
+double next_load_to_try(const Capacity& capacity) {
+    constexpr double very_wide_factor = 2.5;
+    constexpr double step_share = 0.4;
+    constexpr double least_step = 0.05;
+    const double step = capacity.most > very_wide_factor ? step_share * capacity.carried : untried_load;
+    return capacity.carried + std::clamp(step, least_step, untried_load);
+}
+
 Seconds window_of(const Demand& demand, const PlannerConfig& config) {
     constexpr Seconds longest_wait{3600.0};
     if (config.scale_down_window > Seconds{0.0}) return config.scale_down_window;
@@ -132,9 +142,8 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     if (demand.measured && !tick.fleet.in_flight.fixed_concurrency())
         keep(std::min(tick.ready, tick.replicas_for(demand.served)),
              Reason::scale_down_refused_consolidation);
-    // The rest must carry the load at the least capacity. Their larger batches then narrow its range.
-    if (demand.measured && !tick.rules.has(Rule::line_fit))
-        keep(tick.replicas_for(demand.load + demand.doubt.understated), Reason::step_capped);
+    // Each replica that goes makes the batches larger, which narrows the range of the capacity.
+    keep(facts.at_least_capacity(), Reason::capacity_unsure);
     keep(for_hits, Reason::prefix_cache);
     keep(for_losses, Reason::scale_down_refused_consolidation);
     const bool waits = out.replicas < tick.counted_replicas;
@@ -146,7 +155,7 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     Replicas by_rate = from - Replicas{std::max<std::int64_t>(1, removable)};
     by_rate = std::min(by_rate, without_spare.value_or(by_rate));  // spare replicas have had their time
     // A step into loads that no replica has carried gets a minute to show how they do.
-    const Replicas tried = tick.replicas_for(demand.load / (capacity.carried + untried_load));
+    const Replicas tried = tick.replicas_for(demand.load / next_load_to_try(capacity));
     Replicas unpaced = out.replicas;
     if (demand.measured && tried > std::max(by_rate, out.replicas)) {
         by_rate = from > tick.counted_replicas ? tick.counted_replicas : std::min(tried, from - Replicas{1});

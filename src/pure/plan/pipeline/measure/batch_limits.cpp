@@ -22,7 +22,8 @@ constexpr double peak_over_mean_sharing = 8.0;  // further prompts of a busy pas
 // An engine is at its limit when requests keep waiting although its passes have room for their tokens. Slots
 // are the limit if the number of requests stands still meanwhile, and KV cache if that is as full as it gets.
 // Any other limit, such as adapters per batch, shows as a batch size that varies.
-void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const EngineLimits& card) {
+void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const EngineLimits& card,
+                          bool in_doubt) {
     const model::PassShape& shape = facts.shape;
     const bool growing = facts.running > peak_.sequences;
     // A mean above 1 shows that prompts share passes, and busy moments have far more of them.
@@ -47,7 +48,7 @@ void BatchLimits::observe(const PassFacts& facts, const Backlog& queue, const En
     const double counted = std::min(seconds, max_report_s);
     blocked_s_ += counted;
     if (facts.running >= peak_.sequences) at_peak_s_ += counted;
-    if (blocked_s_ < chance_queue_s) return;
+    if (blocked_s_ < chance_queue_s || in_doubt) return;
     const bool cache_full = std::abs(shape.kv - card.kv_tokens) <= (1.0 - full_batch_share) * card.kv_tokens;
     const bool roomy = roomy_cache_factor * peak_.kv_tokens < card.kv_tokens;
     // A card may overstate the cache, but a scraped engine measures how full it is.

@@ -9,7 +9,8 @@ namespace dynaplan::plan::pipeline {
 
 class BatchLimits {
 public:
-    void observe(const PassFacts&, const Backlog& queue, const EngineLimits& card);
+    // A queue whose cause is `in_doubt` teaches no limit.
+    void observe(const PassFacts&, const Backlog& queue, const EngineLimits& card, bool in_doubt = false);
     // A new engine with the same card has the same limits.
     void inherit(const BatchLimits& other) {
         learned_ = other.learned_;

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 #include <vector>
 
+#include "plan/pipeline/measure/batching.hpp"
 #include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -16,17 +18,7 @@ constexpr double halved_share = 0.55;           // of the largest batch
 constexpr double min_seen_starts = 20.0;        // requests behind a cost that sampled FPMs give
 constexpr double max_imbalance = 2.0;    // beyond this, the router is at fault and not the size of the fleet
 constexpr double passes_per_ttft = 3.0;  // a prompt waits for the running pass, the next one and its own
-constexpr double least_work_share = 0.02;   // of pass time; a flat fit must not promise unlimited capacity
-constexpr double least_piece_slope = 1e-4;  // the same for the curve, for each request
-constexpr double sure_fixed_share = 0.9;    // of the fixed cost that mean passes with prefill suggest
-constexpr double unchunked_share = 0.5;     // of a pass; with a longer mean prompt, some need several
-constexpr double assumed_batch = 256.0;     // the usual default of max_num_seqs
-// Beyond the batches that were seen, the pass time is assumed to grow by more than it has so far.
-constexpr double curve_share = 0.9;    // of its slope from a load of 0, and none of it
-constexpr double known_load = 0.6;     // from this load on
-constexpr double floor_share = 0.5;    // of its fixed cost for each further such batch, if it had no slope
-constexpr double visible_share = 0.2;  // of a pass; if this much grew with the batch, there was no floor
-constexpr double max_doubt = 1.23;     // an engine whose pass time is really flat keeps 81% of its capacity
+constexpr double assumed_batch = 256.0;  // the usual default of max_num_seqs
 // A request waits for the prompts that arrive before its first token.
 constexpr double follower_factor = 2.0;   // of a prompt's time on an idle engine
 constexpr double follower_passes = 16.0;  // a shorter output ends before all of them are computed
@@ -38,40 +30,23 @@ double reachable(double target, double best, bool was_unreachable) {
     return unreachable ? best + std::max(target, best / 2.0) : target;
 }
 
-// A lower bound that needs no fit: the same work would not be done sooner in passes of one request each.
-double least_idle_pass(const Work& mix) {
-    constexpr double prompt_tokens_per_pass = 8.0;  // a GPU computes far more in the time of a decode pass
-    return ratio(mix.busy, mix.decodes + mix.requests + mix.tokens / prompt_tokens_per_pass);
-}
-
-// Passes with prompts show the fixed cost too, if their batches are small and it is most of their time.
-double evident_fixed_cost(const model::PassFit& fit, const Work& mix) {
-    constexpr double dominant_share = 0.6;  // of a pass; a fit that only guesses gives the fixed cost less
-    const bool evident = fit.fixed_measured() &&
-                         mix.decodes <= model::PassFit::bend_batches[0] * mix.passes &&
-                         fit.fixed() * mix.passes >= dominant_share * mix.busy;
-    return evident ? sure_fixed_share * fit.fixed() : 0.0;
-}
-
-// Engines that have become faster than the model run more passes, and each has a lower fixed cost. The old
-// one would leave none of their time for work.
-double spent_share_of_fixed(const Work& w) {
-    const double share = ratio(w.modelled, w.predicted, 1.0);
-    return share * distinct_pace_factor < 1.0 ? share : 1.0;
-}
-
-// A scraped engine rarely has passes without prompts, so their fit can be from before it became faster. That
-// shows when the recent passes, with their prompts, took less time than it gives for their decodes alone.
-const model::PassFit& fit_for_mean_passes(const model::PassModel& model, const Work& mix) {
-    const model::PassFit& fit = model.for_mean_decode();
-    const double decodes_s = mix.passes * fit({0.0, 0.0, mix.decodes / mix.passes, mix.kv / mix.passes});
-    const bool outdated = decodes_s > distinct_pace_factor * mix.busy && model.with_prefill().ready();
-    return outdated ? model.with_prefill() : fit;
-}
-
 double prompt_time(const model::PassFit& fit, double tokens, double context, double pass_tokens) {
     const double chunks = std::max(1.0, std::ceil(ratio(tokens, pass_tokens)));
     return chunks * fit({tokens / chunks, tokens / chunks * context});
+}
+
+// Few engines of the prior keep their slope, and none has a floor that hides costs. Others do.
+void allow_for_steeper(model::TimeRange<model::PassCurve>& range, double seen_batch) {
+    constexpr double hidden_share = 0.05;  // of a pass, for each doubling beyond the batches seen
+    const double seen_s = range.likely.at(seen_batch);
+    const double slope = (seen_s - range.likely.at(seen_batch / 2.0)) / (seen_batch / 2.0);
+    double batch = 1.0;
+    for (double& seconds : range.slow.seconds) {
+        if (batch > seen_batch)
+            seconds = std::max(seconds * (1.0 + hidden_share * std::log2(batch / seen_batch)),
+                               seen_s + slope * (batch - seen_batch));
+        batch *= 2.0;
+    }
 }
 
 bool same_price(const EngineTraits& a, const EngineTraits& b) {
@@ -81,9 +56,9 @@ bool same_price(const EngineTraits& a, const EngineTraits& b) {
 
 }  // namespace
 
-void Cost::update(const model::PassModel& model, const Work& mix, const Targets& targets, double hit_rate,
-                  std::span<const EngineTraits> engines) {
-    known = model.ready() && mix.passes > 0.0;
+void Cost::update(const model::PassModel& model, const model::CurveEstimator& curve, const Work& mix,
+                  const Targets& targets, double hit_rate, std::span<const EngineTraits> engines) {
+    known = model.ready() && mix.passes > 0.0 && (kind == EngineKind::prefill || curve.ready());
     if (!known) return;
     const double requests = std::max(1.0, mix.requests);
     // Requests that are still running have not caused all of their work yet.
@@ -94,23 +69,17 @@ void Cost::update(const model::PassModel& model, const Work& mix, const Targets&
                               ratio(prompt_tokens, prompt_tokens + ratio(mix.cached, mix.cached_among), 1.0));
     if (kind != EngineKind::decode && model.with_prefill().ready() && mix.tokens > 0.0)
         update_prefill(model.with_prefill(), mix, targets.ttft);
-    if (kind != EngineKind::prefill) update_decode(model, mix, targets.pass);
-    if (kind == EngineKind::aggregated && !engines.empty()) {
-        // A router with a choice rarely sends the next prompt to the same engine.
-        const auto size = static_cast<double>(engines.size());
-        const double prompts = prompt_tokens * per_token;
-        followers_s = follower_factor * ratio(prompts, prompts + pace * per_decode * decode_passes) *
-                      prompt_s / std::max(follower_passes, decode_passes) / (size * size);
-    }
+    if (kind != EngineKind::prefill) update_decode(curve, mix, targets.pass);
+    // A router with a choice rarely sends the next prompt to the same engine.
+    if (const auto size = static_cast<double>(engines.size()); kind == EngineKind::aggregated && size > 0.0)
+        followers_s = follower_factor * prompt_s / std::max(follower_passes, decode_passes) / (size * size);
     planned = {reachable(targets.ttft, best.ttft, ttft_unreachable()),
                reachable(targets.pass, best.pass, itl_unreachable())};
     configured = targets;
     find_first_at_limit(mix, engines);
     const Limited all = limited(mix, limits, slowdown, true);
     per_request = overhead * share * all.seconds / served;
-    Cost straight = *this;
-    straight.seen_batch = 0.0;
-    doubt = ratio(all.seconds, straight.limited(mix, limits, slowdown, true).seconds, 1.0);
+    if (kind != EngineKind::prefill) update_range(curve, mix);
     const bool sampled = kind != EngineKind::decode && mix.passes > 2.0 * mix.reports;
     per_waiting = per_request * (sampled ? std::min(1.0, mix.seen_starts / min_seen_starts) : 1.0);
     bottleneck = all.by;
@@ -152,8 +121,7 @@ void Cost::find_first_at_limit(const Work& mix, std::span<const EngineTraits> en
 // price.
 Repricing Cost::repriced_from(const Cost& before, const Work& mix, double mean_batch) const {
     const bool other_limit = before.limits.sequences != limits.sequences;
-    if (!other_limit && bottleneck != Bottleneck::sequences)
-        return {imbalance / before.imbalance * doubt / before.doubt, false};
+    if (!other_limit && bottleneck != Bottleneck::sequences) return {imbalance / before.imbalance, false};
     EngineLimits earlier = limits;
     earlier.sequences = before.limits.sequences;
     const double old_load = before.share * load_on(mix, earlier, before.slowdown / before.pace * pace);
@@ -163,78 +131,47 @@ Repricing Cost::repriced_from(const Cost& before, const Work& mix, double mean_b
     return {ratio(load(mix), old_load, 1.0), other_limit && !passed};
 }
 
-void Cost::update_decode(const model::PassModel& model, const Work& mix, double pass) {
-    const model::PassFit& fit = averaged ? fit_for_mean_passes(model, mix) : model.for_decode();
-    // Pages show the time of a prompt's chunks before their tokens, and that passes for a fixed cost.
-    const bool chunked = prompt_tokens > unchunked_share * limits.pass_tokens;
-    const double least = std::max(least_idle_pass(mix), chunked ? 0.0 : evident_fixed_cost(fit, mix));
-    // Engines that have only been seen full must not make the target look unreachable.
-    double most = mix.busy / mix.passes;
-    // Once the batches have halved, the gain shows whether it is.
+void Cost::update_decode(const model::CurveEstimator& curve, const Work& mix, double pass) {
+    constexpr double unsure_factor = 1.2;  // from the fast to the slow end of a range
+    times = curve.likely();
+    const model::TimeRange<double> idle = curve.seconds({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)});
+    // Engines that have only been seen full must not make the target look unreachable. Once the batches have
+    // halved, the gain shows whether it is.
     const bool halved = mix.decodes < halved_share * seen_batch * mix.passes;
-    const bool is_guess =
-        !model.without_prefill().fixed_measured() && !halved && most > pass && least <= pass;
-    if (is_guess) most = pass * guessed_fixed_share;
-    fixed = std::min(fit.fixed(), most);
-    guessed = is_guess && (fit.fixed() > pass || !fit.fixed_measured());
-    bends = fit.bends();
-    // Mean passes without prefill have small batches, which understate the fixed cost on a concave curve.
-    if (averaged && !chunked && bends == model::PassFit::Bends{} && model.with_prefill().fixed_measured())
-        fixed = std::min(std::max(fixed, sure_fixed_share * model.with_prefill().fixed()), most);
-    best.pass = pace * std::min(fit({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)}), most);
+    guessed = !halved && mix.busy > pass * mix.passes && idle.slow > unsure_factor * idle.fast &&
+              std::midpoint(idle.fast, idle.likely) < pass && pass < unsure_factor * idle.likely;
+    best.pass = pace * (guessed ? guessed_fixed_share * pass : idle.likely);
     own_passes = !averaged && mix.pausing_passes >= mix.mixed_passes ? 1.0 : 0.0;
-
-    const double peak = peak_batch();
-    const auto time_of = [&](double size) {
-        return fit({0.0, 0.0, size, size * ratio(mix.kv, mix.decodes)});
-    };
-    per_decode = time_of(peak + 1.0) - time_of(peak);
-    // The less of a pass grew with the batch, the more likely it was at a floor.
-    const double flat =
-        std::max(0.0, 1.0 - ratio(time_of(peak) - fit.fixed(), time_of(peak)) / visible_share);
-    hidden = floor_share * flat * ratio(fixed, peak);
-}
-
-// A fit through the passes of two speeds takes their difference for a fixed cost.
-double Cost::understated(const Work& work) const {
-    constexpr double least_fixed_share = 0.5;
-    if (by_curve) return load(work) * (ratio(1.0, least_capacity, 1.0) - 1.0);
-    if (spent_share_of_fixed(work) >= 1.0) return 0.0;
-    Cost faster = *this;
-    faster.fixed *= least_fixed_share;
-    return std::max(0.0, faster.load(work) - load(work));
 }
 
 // Compares the decodes in a second of an engine at its limit.
-void Cost::update_range(const model::CurveEstimator& estimator, const Work& mix) {
-    least_capacity = 0.0;
-    most_capacity = doubt;
-    if (!known || !estimator.ready() || mix.decodes <= 0.0) return;
+void Cost::update_range(const model::CurveEstimator& curve, const Work& mix) {
+    if (mix.decodes <= 0.0) return;
     const model::RequestTokens tokens{mix.kv / mix.decodes, mix.tokens / mix.decodes};
-    const model::CurveRange range = estimator.range(tokens);
+    model::TimeRange<model::PassCurve> range = curve.range(tokens);
+    if (seen_batch > 0.0) allow_for_steeper(range, std::max(1.0, seen_batch));
     double largest = limits.sequences > 0.0 ? limits.sequences : HUGE_VAL;
     if (limits.kv_tokens > 0.0) largest = std::min(largest, ratio(limits.kv_tokens, tokens.context, largest));
     const double longest = std::min(planned.pass, longest_pass_for_ttft()) / slowdown;
-    const auto rate = [&](const model::PassCurve& curve) {
-        const double size = std::max(1.0, curve.batch_within(longest, largest));
-        return size / curve.at(size);
+    const auto rate = [&](const model::PassCurve& passes) {
+        const double size = std::max(1.0, passes.batch_within(longest, largest));
+        return size / passes.at(size);
     };
-    Cost curved = *this;
-    curved.by_curve = true;
-    const double factor = ratio(load(mix), curved.load(mix), 1.0) / rate(range.likely);
-    least_capacity = std::min(1.0, factor * rate(range.slow));
-    most_capacity = std::max(1.0, factor * rate(range.fast));
+    const double likely = rate(range.likely);
+    least_capacity = guessed ? 1.0 : std::min(1.0, rate(range.slow) / likely);
+    most_capacity = std::max(1.0, rate(range.fast) / likely);
 }
 
 double Cost::relearned_from(const Cost& before, const Work& mix) const {
-    if (!by_curve || !before.by_curve) return 1.0;
+    if (!known || !before.known || kind == EngineKind::prefill) return 1.0;
+    if (before.times.prompt_token <= 0.0) return ratio(per_request, before.per_request, 1.0);  // an upgrade
     Cost earlier = *this;
     earlier.times = before.times;
+    earlier.guessed = before.guessed;
+    earlier.best = before.best;
+    earlier.planned = before.planned;
     return ratio(load(mix), earlier.load(mix), 1.0);
 }
-
-// Single passes exceed a mean batch by chance.
-double Cost::peak_batch() const { return seen_batch + 2.0 * std::sqrt(seen_batch); }
 
 // A decode engine has what prefill leaves of the TTFT target, unless even an idle one would miss that.
 double Cost::longest_pass_for_ttft() const {
@@ -276,70 +213,26 @@ void Cost::update_prefill(const model::PassFit& fit, const Work& mix, double ttf
 
 Cost::Limited Cost::limited(const Work& w, const EngineLimits& own, double slower, bool by_latency) const {
     if (kind == EngineKind::prefill) return {slower * w.busy * batching, Bottleneck::compute, 0.0};
-    const double for_ttft = longest_pass_for_ttft();
-    const double decodes = w.decodes + w.cut;
-    const double kv = w.kv * ratio(decodes, w.decodes, 1.0);
-    const auto along = [&](double constant, double rest) {
-        const double work = slower * std::max(rest, by_curve ? least_piece_slope * constant * decodes
-                                                             : least_work_share * w.busy);
-        constant *= slower;
-        Limited most{work + (1.0 - own_passes) * constant * ratio(w.tokens, own.pass_tokens),
-                     Bottleneck::compute, 0.0};
-        most.batch = ratio(decodes * planned.pass, most.seconds);  // Little's law
-        const auto fill = [&](double passes, Bottleneck by) {
-            if (work + constant * passes > most.seconds)
-                most = {work + constant * passes, by, ratio(decodes, passes)};
-        };
-        const auto within = [&](double pass, double waits, Bottleneck by) {
-            const double alone = work + std::max(0.0, constant) * decodes;  // each request in its own passes
-            const double seconds =
-                by_curve ? std::min(ratio(work * (pass + waits), pass - constant, alone), alone)
-                         : work / std::max((pass - constant) / (pass + waits), 2.0 * least_work_share);
-            if (by_latency && seconds > most.seconds) most = {seconds, by, decodes * pass / seconds};
-        };
-        fill(ratio(decodes, own.sequences), Bottleneck::sequences);
-        fill(ratio(kv, own.kv_tokens), Bottleneck::kv_cache);
-        within(planned.pass, followers_s, Bottleneck::itl);
-        if (for_ttft < HUGE_VAL) within(for_ttft, 0.0, Bottleneck::ttft);
-        return most;
+    const Batching run =
+        guessed ? Batching::with_fixed_cost(w, best.pass / pace) : Batching::by(times, w, own_passes > 0.0);
+    Limited most{0.0, Bottleneck::compute, 0.0};
+    const auto take = [&](double passes, double seconds, Bottleneck by) {
+        if (seconds > most.seconds) most = {seconds, by, ratio(run.decodes, passes)};
     };
-    if (by_curve) {
-        // The limit lies on the first piece of the curve whose line does not reach it beyond its end.
-        const auto& at_knot = times.by_batch.seconds;
-        const double speed = ratio(w.taught, w.expected, 1.0);
-        const double of_tokens = times.prompt_token * w.tokens + times.context_token * kv +
-                                 own_passes * w.prompt_passes * at_knot.front();
-        double from = 1.0;
-        for (std::size_t knot = 0; knot + 1 < at_knot.size(); ++knot, from *= 2.0) {
-            const double slope = (at_knot[knot + 1] - at_knot[knot]) / from;
-            const Limited line =
-                along(speed * (at_knot[knot] - slope * from), speed * (of_tokens + slope * decodes));
-            if (line.batch <= 2.0 * from) return line;
-        }
-        return along(0.0, speed * (of_tokens + at_knot.back() / from * decodes));
-    }
-    const auto bent = [&](double constant, double rest) {
-        const Limited line = along(constant, rest);
-        const double peak = peak_batch();
-        if (peak <= 0.0 || line.batch <= peak) return line;
-        const double seen_load = ratio(line.seconds, slower * (rest + constant * decodes / seen_batch), 1.0);
-        const double slope = std::min(
-            constant / peak, hidden + curve_share * std::max(0.0, 1.0 - seen_load / known_load) * per_decode);
-        // The steeper line keeps the bottleneck, so that a doubt does not change the headroom.
-        const double steeper = along(constant - slope * peak, rest + slope * decodes).seconds;
-        return Limited{std::clamp(steeper, line.seconds, max_doubt * line.seconds), line.by, line.batch};
+    const auto fill = [&](double passes, Bottleneck by) { take(passes, slower * run.seconds(passes), by); };
+    const auto within = [&](double pass, double waits, Bottleneck by) {
+        if (!by_latency || pass == HUGE_VAL) return;
+        const double passes = run.passes_within(pass / slower, ratio(waits, pass));
+        take(passes, passes * pass, by);
     };
-    double constant = fixed;
-    const double spent = spent_share_of_fixed(w);
-    double rest = w.busy + per_decode * w.cut - spent * fixed * (w.passes - own_passes * w.prompt_passes) +
-                  spent * bends[0] * (decodes - w.first_bend) + spent * bends[1] * (decodes - w.second_bend);
-    Limited least = bent(constant, rest);
-    for (std::size_t i = 0; i < bends.size(); ++i) {
-        constant += bends[i] * model::PassFit::bend_batches[i];
-        rest -= spent * bends[i] * decodes;
-        if (const Limited next = bent(constant, rest); next.seconds < least.seconds) least = next;
-    }
-    return least;
+    fill(std::max(run.decodes / model::PassCurve::largest_batch,
+                  (1.0 - own_passes) * ratio(w.tokens, own.pass_tokens)),
+         Bottleneck::compute);
+    fill(ratio(run.decodes, own.sequences), Bottleneck::sequences);
+    fill(ratio(run.kv, own.kv_tokens), Bottleneck::kv_cache);
+    within(planned.pass, followers_s, Bottleneck::itl);
+    within(longest_pass_for_ttft(), 0.0, Bottleneck::ttft);
+    return most;
 }
 
 Work predicted_work(EngineKind kind, const model::PassModel& model, const EngineLimits& limits,
@@ -358,8 +251,6 @@ Work predicted_work(EngineKind kind, const model::PassModel& model, const Engine
         w.decodes = decode_passes;
         w.kv = decode_passes * context;
         w.passes += decode_passes / batch;
-        w.first_bend = decode_passes * std::min(1.0, model::PassFit::bend_batches[0] / batch);
-        w.second_bend = decode_passes * std::min(1.0, model::PassFit::bend_batches[1] / batch);
         w.busy += decode_passes / batch * model.for_decode()({0.0, 0.0, batch, batch * context});
     }
     return w;

@@ -1,13 +1,8 @@
 // Converts measured work into load: the engine time that the work takes on engines that run at their limit.
 //
-// A decode pass has a fixed cost c. The rest of its time is work W, which hardly depends on the number of
-// engines that share it. An engine that runs passes back to back at the ITL target spends c / ITL of its time
-// on fixed cost, so the load is W / (1 - c / ITL). If sequence slots or KV cache bound the batch first, the
-// load is W plus c for each full batch. A concave pass time is the lowest of several such straight lines.
-// Beyond the batches that have been seen, the line is assumed to be steeper, because a floor on the pass time
-// hides the cost of small batches. Prefill load is the measured time, less what larger passes would save.
-//
-// A learned curve gives the range of the capacity. Without the rule `line_fit`, it also gives c and W.
+// The same requests can run in many short passes or in fewer long ones. The fewer, the less time they take,
+// and the first of the targets and batch limits decides how few. Prefill load is the measured time, less what
+// larger passes would save.
 #pragma once
 
 #include <span>
@@ -73,11 +68,10 @@ struct Cost {
     double pace = 1.0;       // pass time of the reference pool over that of the model
     double overhead = 1.0;   // engine time per second of reported pass time
     Targets configured;
-    Targets planned;       // relaxed where an idle engine misses the configured target
-    Targets best;          // what an idle engine achieves
-    double fixed = 0.0;    // seconds of every decode pass
-    bool guessed = false;  // no pass shows that the ITL target is within reach
-    model::PassFit::Bends bends{};
+    Targets planned;  // relaxed where an idle engine misses the configured target
+    Targets best;     // what an idle engine achieves
+    model::PassTimes times;
+    bool guessed = false;         // no pass shows that the ITL target is within reach
     double batching = 1.0;        // prefill time at the limit over measured prefill time
     double per_token = 0.0;       // seconds to work off one computed prompt token
     double per_request = 0.0;     // load in engine-seconds
@@ -91,30 +85,20 @@ struct Cost {
     double spared_share = 0.0;  // of the engines may be overloaded within the error budget; below 1
     double elsewhere = 0.0;     // seconds of the TTFT that pass outside these engines
     double seen_batch = 0.0;    // the largest mean batch that the engines have kept up
-    double per_decode = 0.0;    // seconds that a request adds to a pass, as fitted,
-    double hidden = 0.0;        // and what a floor on the pass time may hide of that
-    double doubt = 1.0;         // the load over what the fitted line gives
     double own_passes = 0.0;    // 1 if prompts run in passes of their own, which share no fixed cost
     double followers_s = 0.0;   // prompts that arrive before a first token add this to an ITL at a load of 1
-    model::PassTimes times;     // by the curve
-    bool by_curve = false;
-    double least_capacity = 1.0;  // by the curve, as factors on the capacity that this cost gives
+    double least_capacity = 1.0;  // over the likely one, like the next
     double most_capacity = 1.0;
 
     // Derives all members from the recent work `mix`. `hit_rate` is the prefix cache hit rate of a traffic
     // reading.
-    void update(const model::PassModel&, const Work& mix, const Targets&, double hit_rate,
-                std::span<const EngineTraits> engines = {});
-
-    // Follows `update`.
-    void update_range(const model::CurveEstimator&, const Work& mix);
+    void update(const model::PassModel&, const model::CurveEstimator&, const Work& mix, const Targets&,
+                double hit_rate, std::span<const EngineTraits> engines = {});
 
     // Engine-seconds within the latency targets.
     [[nodiscard]] double load(const Work& work) const {
         return overhead * share * limited(work, limits, slowdown, true).seconds;
     }
-    // What the load may have beyond that, while the engines are faster than the model has learned.
-    [[nodiscard]] double understated(const Work&) const;
     // The load of `mix` over its load by an earlier curve.
     [[nodiscard]] double relearned_from(const Cost& before, const Work& mix) const;
     [[nodiscard]] Repricing repriced_from(const Cost& before, const Work& mix, double mean_batch) const;
@@ -137,11 +121,13 @@ struct Cost {
 
     template <class Archive>
     void archive(Archive& a) {
-        a(known, limits, overhead, configured, planned, best, fixed, batching, per_token, per_request,
+        Dropped<double> gone;
+        Dropped<model::PassFit::Bends> bends;
+        a(known, limits, overhead, configured, planned, best, gone, batching, per_token, per_request,
           per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
         a.added(prompt_s, elsewhere, slowdown, share, bends, spared_share, imbalance, averaged);
-        a.added(pace, seen_batch, per_decode, hidden, doubt, own_passes, followers_s, guessed);
-        a.added(times, by_curve, least_capacity, most_capacity);
+        a.added(pace, seen_batch, gone, gone, gone, own_passes, followers_s, guessed);
+        a.added(times, least_capacity, most_capacity);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }
@@ -156,8 +142,8 @@ private:
     [[nodiscard]] Limited limited(const Work&, const EngineLimits&, double slower, bool by_latency) const;
     [[nodiscard]] double longest_pass_for_ttft() const;
     void find_first_at_limit(const Work& mix, std::span<const EngineTraits>);
-    void update_decode(const model::PassModel&, const Work& mix, double pass);
-    [[nodiscard]] double peak_batch() const;
+    void update_decode(const model::CurveEstimator&, const Work& mix, double pass);
+    void update_range(const model::CurveEstimator&, const Work& mix);
     void update_prefill(const model::PassFit&, const Work& mix, double ttft);
 };
 

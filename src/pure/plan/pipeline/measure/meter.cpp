@@ -142,7 +142,7 @@ bool Meter::count(const EngineObservation& report, const PassFacts& facts, const
         pools_.all()[*e.pool].pass = facts.shape;
     }
     const EngineLimits limits = known_limits(e);
-    e.batch.observe(facts, queue, limits);
+    e.batch.observe(facts, queue, limits, ceiling_.is_in_doubt());
     cost_.averaged = facts.averaged;
     if (totals != nullptr) {
         (e.pool ? pools_.all()[*e.pool].slots : slots_)
@@ -170,20 +170,10 @@ void Meter::add_work(Engine& e, const PassFacts& facts, double seconds, double p
     open_.busy += busy;
     open_.modelled += predicted > 0.0 ? busy : 0.0;
     const bool is_measured = seconds == facts.seconds && !facts.assumed && facts.late_s <= 0.0;
-    if (cost_.kind != EngineKind::prefill && is_measured && (pools_.teaches(e.pool) || predicted <= 0.0)) {
+    if (cost_.kind != EngineKind::prefill && is_measured && has_known_speed(e)) {
         curve_.add({facts.shape, ratio(busy, n)}, n);
         open_.taught += busy;
     }
-    // Prompt tokens activate experts too.
-    const double active = std::clamp(cost_.batch, facts.shape.batch,
-                                     facts.shape.batch > 0.0 ? facts.shape.batch + facts.shape.tokens : 0.0);
-    // Only some of the passes behind a mean have a prompt.
-    const double mixed = facts.averaged && !facts.full ? std::min(1.0, facts.prompts) : 1.0;
-    const auto up_to = [&](double bend) {
-        return mixed * std::min(active, bend) + (1.0 - mixed) * std::min(facts.shape.batch, bend);
-    };
-    open_.first_bend += n * up_to(model::PassFit::bend_batches[0]);
-    open_.second_bend += n * up_to(model::PassFit::bend_batches[1]);
     open_.predicted += n * predicted;
     open_.passes += n;
     if (facts.shape.has_prefill()) (facts.shape.batch > 0.0 ? open_.mixed_passes : open_.prompt_passes) += n;
@@ -278,7 +268,7 @@ void Meter::close_engines(const Work& work) {
         expiry_s_ = 0.0;
         dialect_.expire();
     }
-    slots_.close(work.elapsed, expire);
+    slots_.close(work.elapsed, expire && !ceiling_.is_in_doubt());
     if (!pools_.empty()) close_pools(work.elapsed, expire);
     std::vector<double> slowdowns;
     slowdowns.reserve(engines_.size());
@@ -287,10 +277,12 @@ void Meter::close_engines(const Work& work) {
     double known_cap = 0.0;
     double lowest_peak = HUGE_VAL;
     double clients = 0.0;
+    double blocked = 0.0;
     for (std::size_t i = 0; i < engines_.size(); ++i) {
         prefetch_ahead(engines_, i);
         const Engine& e = engines_[i];
         if (e.working) slowdowns.push_back(e.modelled);
+        blocked += e.batch.blocked_s() > 0.0 ? 1.0 : 0.0;
         clients += ratio(e.held_s, std::max(e.busy_s, engine_s - 2.0 * e.last_s));
         arrivals += std::max(0.0, e.arrivals);
         // The engine's own slots say nothing about a router in front of it.
@@ -300,9 +292,11 @@ void Meter::close_engines(const Work& work) {
     }
     in_flight_.close(work, cost_, clients, std::max(known_cap, lowest_peak));
     if (slowdowns.empty()) return;
+    ceiling_.observe(work, static_cast<double>(slowdowns.size()), blocked);
     const double even = arrivals / static_cast<double>(slowdowns.size());
     // The lower quartile stays with one GPU type while the mix of types varies.
     const double typical = nth_smallest(slowdowns, slowdowns.size() / 4);
+    typical_ = typical;
     const double kept = retained(work.elapsed, policy_.averages_window.count(), worked_s_);
     const double gain = 1.0 - std::exp(-work.elapsed / policy_.averages_window.count());
     const double share_gain = gain / 2.0 * std::min(1.0, even);
@@ -398,12 +392,17 @@ void Meter::update_cost() {
     cost_.seen_batch = largest_batch_.size;
     cost_.pace = pools_.slowdown(pools_.reference());
     if (!pools_.empty()) price_as_reference(traits);
-    if (curve_.ready()) cost_.times = curve_.likely();
-    cost_.by_curve = curve_.ready() && !rules_.has(Rule::line_fit);
-    cost_.update(model_.typical(), mix, {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead},
-                 hit_rate_, traits);
-    cost_.update_range(curve_, mix);
+    update(cost_, mix, {targets_.ttft / cost_.overhead, targets_.pass / cost_.overhead}, traits);
     if (!pools_.empty()) price_pools(mix);
+}
+
+// Until an interval has ended, only the model has learned anything.
+void Meter::update(Cost& cost, const Work& mix, const Targets& targets,
+                   std::span<const EngineTraits> engines) const {
+    const model::PassModel& typical = model_.typical();
+    if (curve_.ready() || cost.kind == EngineKind::prefill)
+        return cost.update(typical, curve_, mix, targets, hit_rate_, engines);
+    cost.update(typical, model::CurveEstimator::of(typical.samples()), mix, targets, hit_rate_, engines);
 }
 
 double Meter::set_targets(const Targets& targets, double allowed_misses, double hit_rate,
@@ -421,8 +420,8 @@ void Meter::set_card(const Capabilities& card) { card_ = limits_of(card, {}); }
 
 Cost Meter::cost_under(const Targets& targets) const {
     Cost cost = cost_;
-    cost.update(model_.typical(), mix_.passes > 0.0 ? mix_ : open_,
-                {targets.ttft / cost.overhead, targets.pass / cost.overhead}, hit_rate_);
+    update(cost, mix_.passes > 0.0 ? mix_ : open_,
+           {targets.ttft / cost.overhead, targets.pass / cost.overhead});
     return cost;
 }
 
@@ -437,7 +436,7 @@ Cost Meter::predicted_cost(double isl, double osl) const {
                                                       : std::max(prompt, dialect_.largest_pass());
     const Work work = predicted_work(cost.kind, model_.typical(), cost.limits, prompt, isl + osl / 2.0,
                                      std::max(1.0, osl / tokens_per_pass_));
-    cost.update(model_.typical(), work, targets_, hit_rate_);
+    update(cost, work, targets_);
     if (cost.kind == EngineKind::prefill)
         cost.per_request = cost.pace * work.busy;  // no evidence that prompts share passes
     return cost;

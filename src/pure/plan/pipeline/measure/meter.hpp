@@ -8,6 +8,7 @@
 #include "core/config.hpp"
 #include "plan/engine_survey.hpp"
 #include "plan/pipeline/measure/batch_limits.hpp"
+#include "plan/pipeline/measure/ceiling_proof.hpp"
 #include "plan/pipeline/measure/in_flight.hpp"
 #include "plan/pipeline/measure/largest_batch.hpp"
 #include "plan/pipeline/measure/late_reports.hpp"
@@ -125,7 +126,7 @@ public:
         a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
                 largest_batch_.size, pools_, largest_batch_.in_period, largest_batch_.period_age_s, prompts_,
                 late_, teacher_.slowdown, teacher_.watched_s, admitted_, handed_over_, assumed_passes_,
-                curve_, relearned_);
+                curve_, relearned_, ceiling_, typical_);
         if constexpr (Archive::reading) {
             for (std::uint32_t i = 0; i < engines_.size(); ++i) copy_slowdown(EngineIndex{i});
         }
@@ -198,6 +199,7 @@ private:
     void count_handovers(double requests, double kept);
     [[nodiscard]] bool trusts_handovers() const;
     void add_work(Engine&, const PassFacts&, double seconds, double predicted);
+    [[nodiscard]] bool has_known_speed(const Engine&) const;
     void close_engines(const Work&);
     void track_latency(EngineIndex, const PassFacts&, double seconds, double lasting);
     void track_first_tokens(Engine&, const PassFacts&, double seconds, const Backlog& queue, TimePoint now);
@@ -210,11 +212,13 @@ private:
     void copy_slowdown(EngineIndex);
     [[nodiscard]] EngineLimits known_limits(const Engine&) const;
     [[nodiscard]] std::optional<EngineCapacity> capacity_of(const Engine&, const model::PassModel&,
+                                                            const model::CurveEstimator&,
                                                             double factor) const;
 
     void update_sharing(const Work& mix);
     void reprice(const Cost& before, const Work&);
     void update_cost();
+    void update(Cost&, const Work& mix, const Targets&, std::span<const EngineTraits> engines = {}) const;
     void close_pools(double elapsed, bool expire);
     void price_as_reference(std::span<EngineTraits> working);
     void price_pools(const Work& mix);
@@ -224,6 +228,7 @@ private:
     model::FleetPassModel model_;
     model::CurveEstimator curve_;  // of a typical engine
     double relearned_ = 1.0;       // the change of the price by the curve that has not been reported yet
+    double typical_ = 1.0;         // the slowdown in the model of a typical engine
     Dialect dialect_;
     std::vector<Engine> engines_;
     Cost cost_;
@@ -234,6 +239,7 @@ private:
     EngineLimits card_;      // of engines without their own
     InFlight in_flight_;
     SlotLimit slots_;  // of the engines without a pool
+    CeilingProof ceiling_;
     PoolSpeeds pools_;
     double shared_kv_ = 0.0;  // tokens of each request's `context_` that the cache holds once
     double context_ = 0.0;

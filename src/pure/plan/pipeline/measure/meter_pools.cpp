@@ -80,6 +80,22 @@ void Meter::price_as_reference(std::span<EngineTraits> traits) {
     cost_.limits.kv_tokens = pools[*reference].limits.kv_tokens;
 }
 
+// A slow engine runs large batches. Until its speed is known, they would look like the cause.
+bool Meter::has_known_speed(const Engine& e) const {
+    if (e.pool) {
+        // Until the speeds of the pools are known, one pool is the measure of the others.
+        const auto first_pool = [&] {
+            return std::ranges::find_if(engines_, [](const Engine& any) { return any.pool.has_value(); })
+                ->pool;
+        };
+        const bool known = pools_.all()[*e.pool].known() ||
+                           e.pool == (pools_.reference() ? pools_.reference() : first_pool());
+        if (!known || !pools_.teaches(e.pool)) return false;
+    }
+    const double factor = e.modelled / (typical_ * e.slowdown);
+    return std::max(factor, 1.0 / factor) < distinct_pace_factor;
+}
+
 void Meter::price_pools(const Work& mix) {
     if (!cost_.known) return;
     constexpr double usable_again_share = 0.95;  // of a target; keeps noise from switching a pool on and off

@@ -17,7 +17,7 @@ Work as_run_by(const model::PassModel& own, Work work) {
             with_prompts * own.with_prefill()({work.tokens / with_prompts, work.attention / with_prompts,
                                                mixed * batch, mixed * kv});
     }
-    work.modelled = work.predicted = work.busy;
+    work.modelled = work.predicted = work.taught = work.expected = work.busy;
     return work;
 }
 
@@ -40,13 +40,21 @@ void Meter::survey(EngineIndex index, EngineSurvey& out) const {
         const model::PassFit& fit = shape.has_prefill() ? with : without;
         return fit.ready() ? std::optional{Seconds{factor * fit(shape)}} : std::nullopt;
     };
-    if (e.working) out.capacity = capacity_of(e, own, factor);
+    constexpr double passes_per_sample = 25.0;
+    const auto curve = model::CurveEstimator::of(own.samples(), passes_per_sample);
+    out.pass_range = [curve,
+                      factor](const model::PassShape& shape) -> std::optional<model::TimeRange<double>> {
+        if (!curve.ready() || shape.batch <= 0.0) return std::nullopt;
+        const model::TimeRange<double> time = curve.seconds(shape);
+        return model::TimeRange{factor * time.fast, factor * time.likely, factor * time.slow};
+    };
+    if (e.working) out.capacity = capacity_of(e, own, curve, factor);
 }
 
 // The role's model would not do: it takes the larger batches of a slow engine for the cause of its long
 // passes.
 std::optional<EngineCapacity> Meter::capacity_of(const Engine& e, const model::PassModel& own,
-                                                 double factor) const {
+                                                 const model::CurveEstimator& curve, double factor) const {
     const bool lacks_prompts = cost_.kind != EngineKind::decode && !own.with_prefill().ready();
     if (!cost_.known || lacks_prompts || !counts_requests()) return std::nullopt;
     Cost cost = cost_;
@@ -55,13 +63,13 @@ std::optional<EngineCapacity> Meter::capacity_of(const Engine& e, const model::P
     cost.limits.kv_tokens = limits.kv_tokens;
     cost.pace = cost.slowdown = factor;
     cost.share = 1.0;
-    cost.by_curve = false;
     cost.planned = cost.configured;
-    cost.update(own, as_run_by(own, mix_), cost_.configured, hit_rate_);
+    cost.update(own, curve, as_run_by(own, mix_), cost_.configured, hit_rate_);
     if (!cost.known) return std::nullopt;
     if (cost.itl_unreachable()) return EngineCapacity{.bottleneck = Bottleneck::itl};
     if (cost.ttft_unreachable()) return EngineCapacity{.bottleneck = Bottleneck::ttft};
-    return EngineCapacity{ratio(1.0, cost.per_request), cost.bottleneck, cost.batch};
+    return EngineCapacity{ratio(1.0, cost.per_request), cost.bottleneck, cost.batch, cost.least_capacity,
+                          cost.most_capacity};
 }
 
 }  // namespace dynaplan::plan::pipeline

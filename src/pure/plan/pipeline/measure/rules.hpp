@@ -28,8 +28,7 @@ enum class Rule : std::uint8_t {
     loss_cover,
     prefix_cache,
     relief,
-    lost_replicas,
-    line_fit
+    lost_replicas
 };
 inline constexpr std::array rule_names{"trend",
                                        "recurrence",
@@ -52,9 +51,8 @@ inline constexpr std::array rule_names{"trend",
                                        "loss_cover",
                                        "prefix_cache",
                                        "relief",
-                                       "lost_replicas",
-                                       "line_fit"};
-static_assert(rule_names.size() == static_cast<std::size_t>(Rule::line_fit) + 1);
+                                       "lost_replicas"};
+static_assert(rule_names.size() == static_cast<std::size_t>(Rule::lost_replicas) + 1);
 
 struct Rules {
     std::uint64_t left_out = 0;  // bits

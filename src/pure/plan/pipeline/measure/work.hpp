@@ -5,6 +5,7 @@
 #include <array>
 #include <cmath>
 
+#include "core/archive.hpp"
 #include "plan/pipeline/measure/scales.hpp"
 
 namespace dynaplan::plan::pipeline {
@@ -34,12 +35,10 @@ struct Work {
     // Further misses, which more replicas would not prevent: a prompt that is too long, or one hot engine.
     double unavoidable_requests = 0.0;
     double unavoidable_decodes = 0.0;
-    double unqueued = 0.0;       // requests that started without showing in a queue,
-    double first_token_s = 0.0;  // and their time from arrival to the end of their first pass
-    double rejected = 0.0;       // in front of the engines
-    double held_back = 0.0;      // growth of the queue there
-    double first_bend = 0.0;     // batch sizes up to each bend of the pass time
-    double second_bend = 0.0;
+    double unqueued = 0.0;        // requests that started without showing in a queue,
+    double first_token_s = 0.0;   // and their time from arrival to the end of their first pass
+    double rejected = 0.0;        // in front of the engines
+    double held_back = 0.0;       // growth of the queue there
     double shared_kv = 0.0;       // of `kv`: prefixes that the cache holds once
     double siblings = 0.0;        // of `requests`: further samples of one request of a client
     double prompt_passes = 0.0;   // of `passes`: without decodes,
@@ -57,7 +56,7 @@ struct Work {
             &W::seen_starts, &W::untimed, &W::tokens, &W::attention, &W::decodes, &W::kv, &W::decode_time, &W::cached,
             &W::cached_among, &W::queued_tokens, &W::queued_requests, &W::running, &W::late_requests,
             &W::late_decodes, &W::unavoidable_requests, &W::unavoidable_decodes, &W::unqueued, &W::first_token_s,
-            &W::rejected, &W::first_bend, &W::second_bend, &W::held_back, &W::shared_kv, &W::siblings,
+            &W::rejected, &W::held_back, &W::shared_kv, &W::siblings,
             &W::prompt_passes, &W::pausing_passes, &W::mixed_passes, &W::cut, &W::taught, &W::expected};
         // clang-format on
     }
@@ -70,8 +69,11 @@ struct Work {
     template <class Archive>
     void archive(Archive& a) {
         std::size_t i = 0;
-        for (const auto member : members())
+        Dropped<double> gone;
+        for (const auto member : members()) {
+            if (member == &Work::held_back) a.added(gone, gone);
             i++ < positional_members ? a(this->*member) : a.added(this->*member);
+        }
     }
 };
 

@@ -111,8 +111,9 @@ Replicas GrowthCheck::largest_order(const GrowthInput& r, Roles roles) const {
     // A flood, a wrong count or a gateway that passes nothing gets a small trial.
     const double credible =
         std::max(factor * credible_work_factor * served, (1.0 + retry_growth_share) * engines);
-    return std::min(by_size,
-                    std::max({tick.replicas_for(std::min(most, credible)), ready + Replicas{1}, small_role}));
+    // The gain of one replica among several is lost in the noise.
+    const Replicas least = ready + Replicas{ready > small_role ? 2 : 1};
+    return std::min(by_size, std::max({tick.replicas_for(std::min(most, credible)), least, small_role}));
 }
 
 // Until the first new replica is ready, the order grows with the symptom.
