@@ -57,7 +57,7 @@ make_journal = executable('make_journal', 'tools/make_journal.cpp', include_dire
 # Likewise: build/tests/capacity_table.
 capacity_table = executable('capacity_table', 'tools/capacity_table.cpp', include_directories: include_directories('.'),
   dependencies: [app_flags_dep, fmt_dep], build_by_default: false)
-live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [sim_dep, wire_dep, bus_dep, zmq_dep, cli_dep],
+live_fleet = executable('live_fleet', 'tools/live_fleet.cpp', dependencies: [trial_dep, wire_dep, bus_dep, zmq_dep, cli_dep],
   build_by_default: false)
 # Here, since it needs make_recording.
 foreach name : ['pool_decisions_test', 'review_program_test',

@@ -32,7 +32,7 @@ PURE = {
     "sim": {"core"},
     "plan": {"model", "forecast", "backtest", "profile", "core"},
     "budget": {"plan", "wire", "core"},
-    "trial": {"sim", "plan", "profile", "core"},
+    "trial": {"sim", "plan", "model", "profile", "core"},
     "replay": {"plan", "budget", "decision", "wire", "core"},
     "report": {"plan", "model", "wire", "core", "explain"},
     "backtest": {"forecast", "wire", "core"},

@@ -74,7 +74,7 @@ class Causes(ModelsCase):
         self.assertEqual(models.rows()["chat"]["roles"]["decode"]["desired"], 2)
 
     def test_another_writer_resets_the_count(self) -> None:
-        chat = self.cluster.add_model("a", "chat", replicas=1, rate=60, max_endpoint=4)
+        chat = self.cluster.add_model("a", "chat", replicas=3, rate=60, max_endpoint=4)
         planner = self.serve_scaling(chat)
         planner.wait_replicas(chat, 4)
         planner.wait_for(lambda: planner.running()["a_chat"]["activity"].startswith("Keeping 4"), "the new replicas are measured")

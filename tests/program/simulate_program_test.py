@@ -243,6 +243,14 @@ class SimulateProgram(unittest.TestCase):
         self.assertLess(rows[1]["attainment"], rows[0]["attainment"])
         self.assertGreater(min(row["attainment"] for row in rows), 0.5)
 
+    def test_one_pass_time_scales_the_default_curve(self) -> None:
+        def row(*flags: str) -> dict:
+            return json.loads(self.simulate(*flags, "constant", *QUICK, "--json").stdout)["rows"][0]
+        self.assertEqual(row("--pass-time", "6"), row())
+        self.assertGreater(row("--pass-time", "9")["itl_ms"][0], 1.4 * row()["itl_ms"][0])
+        for wrong in ("0", "6,29"):
+            self.refused("constant", "--pass-time", wrong, says="one number above 0 for a curve, or four")
+
     def test_an_fpm_trace_gives_the_engines_their_pass_times(self) -> None:
         for name, seconds, work in (("prefill", 0.2, {"sum_prefill_tokens": 8000}), ("decode", 0.033, {"num_decode_requests": 256})):
             fpm = {"worker_id": name, "wall_time": seconds, "scheduled_requests": work}

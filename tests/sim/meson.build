@@ -1,7 +1,7 @@
 subdir('liveness')
 # One program for these files. Each test below selects some of them, so a new file needs a test too.
 loops_test_units = custom_target(command: unify, output: units.format('loops_test').split(),
-  input: files('attainment_test.cpp', 'capacity_test.cpp', 'comeback_test.cpp', 'default_preset_faults_test.cpp', 'default_preset_test.cpp', 'field_test.cpp',
+  input: files('attainment_test.cpp', 'capacity_test.cpp', 'cliff_test.cpp', 'comeback_test.cpp', 'default_preset_faults_test.cpp', 'default_preset_test.cpp', 'field_test.cpp',
     'first_requests_test.cpp', 'pipeline_test.cpp', 'recording_test.cpp', 'schedule_test.cpp', 'scraped_sglang_test.cpp', 'scraped_vllm_test.cpp',
     'shared_budget_test.cpp'))
 loops_test = executable('loops_test', loops_test_units, include_directories: include_directories('..'),
@@ -24,6 +24,7 @@ test('sampled reports', sampled_reports_test, suite: sanitized ? ['sim', 'long',
 subdir('rules')
 test('scraped vLLM', loops_test, args: '--source-file=*/scraped_vllm_test.cpp', suite: 'sim', timeout: 300)
 test('capacity and SGLang', loops_test, args: '--source-file=*/capacity_test.cpp,*/first_requests_test.cpp,*/scraped_sglang_test.cpp', suite: 'sim', timeout: 300)
+test('cliffs', loops_test, args: '--source-file=*/cliff_test.cpp', suite: sanitized ? ['sim', 'long', 'long-models'] : 'sim', timeout: 600)
 test('make_recording', loops_test, args: '--source-file=*/recording_test.cpp', suite: 'sim', depends: make_recording,
   env: {'MAKE_RECORDING': make_recording.full_path()})
 test('shared budget', loops_test, args: '--source-file=*/shared_budget_test.cpp', suite: 'sim', timeout: 120)

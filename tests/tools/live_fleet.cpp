@@ -22,6 +22,7 @@
 
 #include "bus/zmq/zmq_publisher.hpp"
 #include "sim/fleet.hpp"
+#include "trial/measured_engine.hpp"
 #include "wire/fpm/fpm_encode.hpp"
 
 namespace {
@@ -58,6 +59,7 @@ sim::FleetConfig fleet_of(const Options& o) {
     c.traffic.osl = {o.osl, 0.3, 4'000};
     for (const Role role : all_roles) {
         c.role[role].replicas = o.replicas;
+        c.role[role].engine.pass_time = trial::typical_pass_time();
         c.role[role].startup.typical = Seconds{o.startup};
     }
     return c;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <map>
 #include <memory>
 #include <set>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "app/usage/history_json.hpp"
 #include "app/usage/stored_usage.hpp"
 #include "core/text.hpp"
+#include "explain/range_text.hpp"
 #include "net/http/http_status.hpp"
 #include "net/http/shared_answer.hpp"
 #include "report/engine_comparison_json.hpp"
@@ -154,12 +156,32 @@ void answer_history(const OperatorScope& scope, const std::shared_ptr<int>& wait
     });
 }
 
-std::string usage_json(const NamedLedgers& ledgers, const std::optional<std::string>& journal_dir,
-                       const NodeLedger* nodes, const estimate::Period& period) {
+using Notes = std::map<std::string, std::string>;  // by deployment
+
+// Advice is only as exact as the capacity.
+Notes range_notes(const OperatorScope& scope) {
+    Notes notes;
+    for (ServedDeployment* deployment : scope.deployments()) {
+        const std::optional<DiagnosticsReport>& report = deployment->service().diagnostics();
+        const PlannerConfig& config = deployment->service().planner().config();
+        if (!report || !config.advisory || config.measure_only) continue;
+        const std::optional<RoleWhy>& why = report->why.role.decode;
+        if (const std::string range = why ? explain::load_range(*why) : ""; !range.empty())
+            notes[deployment->display_name()] =
+                "the advice is rough, because the capacity is extrapolated: the load now fills " + range;
+    }
+    return notes;
+}
+
+std::string usage_json(const NamedLedgers& ledgers, const Notes& notes,
+                       const std::optional<std::string>& journal_dir, const NodeLedger* nodes,
+                       const estimate::Period& period) {
     estimate::UsageJson json{period};
     std::set<std::string> running;
     for (const auto& [name, ledger] : ledgers) {
-        json.add(name, ledger->read(period));
+        estimate::Excerpt excerpt = ledger->read(period);
+        if (const auto note = notes.find(name); note != notes.end()) excerpt.note = note->second;
+        json.add(name, excerpt);
         running.insert(name);
     }
     if (journal_dir) add_stopped_deployments(json, *journal_dir, running, period);
@@ -190,10 +212,11 @@ void answer_usage(const OperatorScope& scope, const std::shared_ptr<int>& waitin
     }
     if (scope.nodes != nullptr) scope.nodes->meter().write_due();
     const auto nodes = scope.nodes != nullptr ? scope.nodes->meter().ledger() : nullptr;
-    answer_from_ledgers(scope, waiting, std::move(reply),
-                        [period, nodes, folder = scope.journal_dir](const NamedLedgers& ledgers) {
-                            return usage_json(ledgers, folder, nodes.get(), period);
-                        });
+    answer_from_ledgers(
+        scope, waiting, std::move(reply),
+        [period, nodes, notes = range_notes(scope), folder = scope.journal_dir](const NamedLedgers& ledgers) {
+            return usage_json(ledgers, notes, folder, nodes.get(), period);
+        });
 }
 
 // `replicas` counts decode replicas, unless the mode has none.

@@ -36,6 +36,15 @@ void count_mixed_passes(WindowInput& in) {
     d.set(decode_tokens, d[itl_count]);
 }
 
+// No prompt is longer than the cache. The excess would pass for cache hits.
+void drop_impossible_prompts(WindowInput& in) {
+    using enum wire::Quantity;
+    wire::Quantities& d = in.increase;
+    const double prompts = d[requests] + in.before[running] + in.now[running] + 1.0;
+    if (in.kv_capacity > 0.0 && d.has(requests) && d[prompt_tokens] > prompts * in.kv_capacity)
+        d.set(prompt_tokens, d[requests] * quotient(in.before[prompt_tokens], in.before[requests]));
+}
+
 // For an engine without a request counter. Without a configured length, this is a lower bound.
 double estimate_requests(const WindowInput& in) {
     using enum wire::Quantity;
@@ -74,6 +83,7 @@ void count_from_pass_time(WindowInput& in) {
 void EngineCounters::repair(WindowInput& in) {
     using enum wire::Quantity;
     drop_probes(in);
+    drop_impossible_prompts(in);
     count_mixed_passes(in);
     if (!in.now.has(requests) && in.now.has(admitted)) in.increase.set(requests, in.increase[admitted]);
     if (in.now.has(pass_seconds)) count_from_pass_time(in);

@@ -149,9 +149,13 @@ double EngineWindow::pass_tokens(const WindowInput& in, const PassTotals& t) {
 }
 
 // Deferred requests are a queue if they stay, and pile up. A shorter wait costs no GPU time, and says
-// nothing about the limit of a batch.
-double EngineWindow::queue(const WindowInput& in) const {
+// nothing about the limit of a batch. Nor does a pile that has grown beside an idle engine.
+double EngineWindow::queue(const WindowInput& in) {
     using enum wire::Quantity;
+    const bool idle = in.before[running] + in.now[running] + in.increase[requests] <= 0.0;
+    starved_ = in.prefills && in.now[deferred] > 0.0 &&
+               (starved_ || (idle && in.before[deferred] > 0.0 && in.now[deferred] > in.before[deferred]));
+    if (starved_) return queued_in(in.now);
     const double rate = quotient(in.increase[requests], in.elapsed);
     const double usual = in.prefills ? rate_ * longest_deferral_s : rate * usual_transfer_s;
     return queued_in(in.now) +
@@ -242,12 +246,19 @@ double EngineWindow::prefill_seconds(const WindowInput& in, const PassTotals& t)
 double EngineWindow::timed_share(const WindowInput& in, const PassTotals& t, double itl_s) {
     using enum wire::Quantity;
     constexpr double least_share = 0.8;  // passes that straddle two windows explain the rest
+    constexpr double jump_factor = 1.4;
     constexpr double memory_s = 3.0 * busy_window_s;
     if (std::min(in.before[running], in.now[running]) >= continuous_requests && t.decodes >= t.passes &&
         in.increase[passes] > 0.0) {
         const double kept = std::exp(-in.elapsed / memory_s);
         continuous_s_ = kept * continuous_s_ + in.elapsed;
         timed_s_ = kept * timed_s_ + itl_s * t.passes;
+        // An ITL that jumps while the passes keep their pace has a new error.
+        const auto differs = [](double factor) { return std::max(factor, 1.0 / factor) > jump_factor; };
+        const double pace_s = in.elapsed / t.passes;
+        if (differs(itl_s / last_.itl_s) && !differs(pace_s / last_.pace_s))
+            timed_s_ = continuous_s_ * std::min(1.0, itl_s / pace_s);
+        last_ = {itl_s, pace_s};
     }
     const double share = quotient(timed_s_, continuous_s_);
     return continuous_s_ >= busy_window_s / 2.0 && share > 0.0 && share < least_share ? share : 1.0;

@@ -25,7 +25,7 @@ private:
     [[nodiscard]] bool count_chunks(const WindowInput&, PassTotals&);
     void fit_into_window(const WindowInput&, double seconds, PassTotals&);
     [[nodiscard]] double pass_tokens(const WindowInput&, const PassTotals&);
-    [[nodiscard]] double queue(const WindowInput&) const;
+    [[nodiscard]] double queue(const WindowInput&);
     [[nodiscard]] double busy_seconds(const WindowInput&, const PassTotals&, bool queued);
     [[nodiscard]] double timed_share(const WindowInput&, const PassTotals&, double itl_s);
     [[nodiscard]] double prefill_seconds(const WindowInput&, const PassTotals&) const;
@@ -54,6 +54,11 @@ private:
     // shows.
     double continuous_s_ = 0.0;
     double timed_s_ = 0.0;
+    struct {
+        double itl_s = 1.0;
+        double pace_s = 1.0;   // from one pass to the next
+    } last_;                   // of those windows
+    bool starved_ = false;     // the deferred requests wait for something outside the engine
     double real_share_ = 1.0;  // of the counted passes
     double chunked_ = 0.0;     // prompt tokens that were reported before the engine counted them
 };

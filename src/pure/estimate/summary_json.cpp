@@ -185,6 +185,7 @@ void UsageJson::add(const std::string& deployment, const Excerpt& excerpt) {
     w_.key("notes").begin_array();
     for (const Mark mark : summary.marks) w_.value(note_of(mark, summary));
     if (summary.advised_startup) w_.value(startup_note(*summary.advised_startup));
+    if (!excerpt.note.empty()) w_.value(excerpt.note);
     if (!excerpt.running) w_.value("this planner does not run the model now");
     w_.end_array().key("warnings").begin_array();
     for (const std::string& warning : excerpt.warnings) w_.value(warning);

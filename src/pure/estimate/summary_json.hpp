@@ -31,6 +31,7 @@ struct Excerpt {
     backtest::History history{};
     ledger::KnownBaselines baselines{};
     std::string name_space{};  // empty if it is unknown
+    std::string note{};        // on the present state of the model
     bool running = true;       // false if the planner that answers has only its ledger
 };
 

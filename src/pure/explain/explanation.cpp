@@ -7,6 +7,7 @@
 #include "explain/margin_text.hpp"
 #include "explain/model_conditions.hpp"
 #include "explain/pool_text.hpp"
+#include "explain/range_text.hpp"
 #include "explain/reason_text.hpp"
 #include "explain/schedule_text.hpp"
 #include "explain/trial_text.hpp"
@@ -97,17 +98,6 @@ std::string source_of(DemandBasis basis) {
         case DemandBasis::measured: break;
     }
     return "measured work";
-}
-
-std::string resource_of(Bottleneck bottleneck) {
-    switch (bottleneck) {
-        case Bottleneck::itl: return "the ITL target";
-        case Bottleneck::ttft: return "the TTFT target";
-        case Bottleneck::sequences: return "its maximum batch size";
-        case Bottleneck::kv_cache: return "its KV cache";
-        case Bottleneck::compute: break;
-    }
-    return "compute";
 }
 
 std::string end_of(const ReasonText& text, std::optional<TimePoint> deadline = {},
@@ -379,17 +369,6 @@ std::string unchanged_sentence(Role role, const RoleWhy& y, Replicas count,
 
 }  // namespace
 
-std::string capacity_clause(const RoleWhy& y, const CapacityResult& capacity) {
-    std::string out = "a replica is limited by " + resource_of(capacity.bottleneck);
-    if (!y.engine_rps) return out;
-    out += " to " + wire::brief(*y.engine_rps) + " requests/s";
-    if (!capacity.extrapolated_from) return out;
-    out += " (extrapolated from mean batches of up to " + wire::brief(*capacity.extrapolated_from);
-    if (capacity.rps_min && capacity.rps_max)
-        out += "; between " + wire::brief(*capacity.rps_min) + " and " + wire::brief(*capacity.rps_max);
-    return out + ")";
-}
-
 std::string mean_latencies(const MeasuredOutcomes& m, const std::string& separator) {
     constexpr double wide_factor = 1.05;
     std::string out;
@@ -457,6 +436,9 @@ std::string conclusion_of(Role role, const DiagnosticsReport& report, const Expl
             out += (out.empty() ? "" : " ") + hold_sentence(hold, *y, scaling, context);
     }
     out += out.empty() ? unchanged_sentence(role, *y, count, context) : end_of_wait(*y, {}, context.now);
+    // The batches of an advised fleet never grow, so its range stays wide.
+    if (const std::string range = load_range(*y); context.advisory && !range.empty())
+        out += " The capacity is extrapolated, so the load fills " + range + ".";
     return y->stages ? out + baselines_conclusion(y->stages->baselines, context.now) : out;
 }
 

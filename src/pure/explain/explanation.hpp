@@ -36,8 +36,6 @@ struct ExplanationContext {
 [[nodiscard]] std::vector<std::string> stage_lines(Role, const DiagnosticsReport&);
 // A few words on what made a role change to `target`, and what clamped it: "63 > 20 queued requests [step]".
 [[nodiscard]] std::string change_detail(Role, const RoleWhy&, Replicas target);
-// "a replica is limited by ... to N requests/s", with the range of an extrapolation.
-[[nodiscard]] std::string capacity_clause(const RoleWhy&, const CapacityResult&);
 // "56% to 100%" if the histograms leave that much doubt, and else empty.
 [[nodiscard]] std::string attainment_range(const MeasuredOutcomes&);
 // The mean TTFT and ITL that are known, each after `separator`.

@@ -1,6 +1,7 @@
 #include "explain/summary_text.hpp"
 
 #include "explain/explanation.hpp"
+#include "explain/range_text.hpp"
 #include "wire/base/figures.hpp"
 
 namespace dynaplan::explain {

@@ -187,6 +187,8 @@ double CurveEstimator::close(double elapsed) {
     constexpr double hour_s = 3600.0;
     if (open_.empty()) return 0.0;
     if (!ready_) start();
+    change_age_s_ = std::min(change_age_s_ + elapsed, 24.0 * hour_s);
+    if (doubted_share() <= 0.0) change_ = largest_change_ = 0.0;
     bool has_news = (undrifted_s_ += elapsed) >= drift_step_s;
     if (has_news) {
         const double hours = std::exchange(undrifted_s_, 0.0) / hour_s;
@@ -244,12 +246,25 @@ bool CurveEstimator::notice_new_speed() {
     if (before * surprise_ <= 0.0) return false;
     const double variance = std::min(before * before, error * error);
     const double factor = std::exp(std::copysign(std::sqrt(variance), error));
+    change_ = doubted_share() * change_ + std::log(factor);
+    largest_change_ = std::max(doubted_share() * largest_change_, std::sqrt(variance));
+    change_age_s_ = 0.0;
     costs *= factor;
     Eigen::Map<Matrix>{information_.data()} /= factor * factor;
     Eigen::Map<Vector>{evidence_.data()} /= factor;
     covariance.array() += variance;
     drift(variance, 0.0);
     return true;
+}
+
+double CurveEstimator::doubted_share() const {
+    constexpr double doubt_s = 180.0;  // new replicas have usually run smaller batches by then
+    return std::max(0.0, 1.0 - std::pow(change_age_s_ / doubt_s, 2.0));
+}
+
+bool CurveEstimator::is_unsettled() const {
+    constexpr double large_change = 0.2;
+    return doubted_share() * largest_change_ > large_change;
 }
 
 // A time that is far from all that seemed possible counts less. Returns whether the passes tell enough
@@ -330,13 +345,16 @@ TimeRange<double> CurveEstimator::seconds(const PassShape& shape) const {
 
 TimeRange<PassCurve> CurveEstimator::range(const RequestTokens& tokens) const {
     TimeRange<PassCurve> range;
+    const double earlier = std::exp(-doubted_share() * change_ - (change_age_s_ > 0.0 ? surprise_ : 0.0));
     for (std::size_t k = 0; k < PassCurve::knots; ++k) {
         const double batch = batch_at(static_cast<int>(k));
         const TimeRange<double> pass = seconds({batch * tokens.prompt, 0.0, batch, batch * tokens.context});
         const std::size_t before = k > 0 ? k - 1 : k;
-        range.fast.seconds[k] = std::max(range.fast.seconds[before], pass.fast);
+        range.fast.seconds[k] =
+            std::max(range.fast.seconds[before], std::min(pass.fast, earlier * pass.likely));
         range.likely.seconds[k] = pass.likely;
-        range.slow.seconds[k] = std::max(range.slow.seconds[before], pass.slow);
+        range.slow.seconds[k] =
+            std::max(range.slow.seconds[before], std::max(pass.slow, earlier * pass.likely));
     }
     return range;
 }

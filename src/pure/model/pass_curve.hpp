@@ -69,11 +69,17 @@ public:
     [[nodiscard]] bool ready() const { return ready_; }
     [[nodiscard]] PassTimes likely() const;
     [[nodiscard]] TimeRange<double> seconds(const PassShape&) const;
+    // For some minutes after a change of speed, it includes the earlier speed. The change may not last, or
+    // concern only the batches that have run since.
     [[nodiscard]] TimeRange<PassCurve> range(const RequestTokens&) const;
+    [[nodiscard]] double seconds_at_this_speed() const { return change_age_s_; }
+    // The speed has changed much in those minutes, also if it has returned since.
+    [[nodiscard]] bool is_unsettled() const;
 
     template <class Archive>
     void archive(Archive& a) {
         a(ready_, information_, evidence_, costs_, covariance_, surprise_, undrifted_s_, open_);
+        a.added(change_, largest_change_, change_age_s_);
     }
 
 private:
@@ -93,6 +99,7 @@ private:
     bool notice_new_speed();
     bool learn(const Group&);
     void solve();
+    [[nodiscard]] double doubted_share() const;
 
     bool ready_ = false;
     // The normal equations of all passes so far, without the prior.
@@ -101,6 +108,9 @@ private:
     std::array<double, size> costs_{};              // the likeliest, in seconds,
     std::array<double, size * size> covariance_{};  // and that of their logarithms
     double surprise_ = 0.0;  // the logarithm of the last interval's time over the expected one
+    double change_ = 0.0;    // the same for the recent changes of speed together
+    double largest_change_ = 0.0;
+    double change_age_s_ = 1e9;
     double undrifted_s_ = 0.0;
     std::vector<Group> open_;
 };

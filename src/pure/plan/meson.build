@@ -16,7 +16,7 @@ plan_sources += files('pipeline/beliefs.cpp', 'pipeline/pipeline.cpp', 'pipeline
 plan_sources += files('pipeline/measure/batch_limits.cpp', 'pipeline/measure/cost.cpp', 'pipeline/measure/evidence.cpp',
   'pipeline/measure/histogram.cpp', 'pipeline/measure/in_flight.cpp', 'pipeline/measure/meter.cpp', 'pipeline/measure/meter_latency.cpp',
   'pipeline/measure/meter_pools.cpp', 'pipeline/measure/meter_survey.cpp', 'pipeline/measure/pool_speeds.cpp',
-  'pipeline/measure/batching.cpp', 'pipeline/measure/ceiling_proof.cpp',
+  'pipeline/measure/batching.cpp', 'pipeline/measure/ceiling_proof.cpp', 'pipeline/measure/cliff.cpp',
   'pipeline/measure/recent_values.cpp', 'pipeline/measure/slot_limit.cpp', 'pipeline/measure/symptoms.cpp')
 plan_sources += files('pipeline/demand/demand.cpp', 'pipeline/demand/forecast_error.cpp', 'pipeline/demand/headroom.cpp',
   'pipeline/demand/last_load.cpp', 'pipeline/demand/traffic.cpp')

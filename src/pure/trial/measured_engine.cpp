@@ -1,9 +1,11 @@
 #include "trial/measured_engine.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <utility>
 
+#include "model/curve_prior.hpp"
 #include "profile/decode_interpolator.hpp"
 
 namespace dynaplan::trial {
@@ -53,6 +55,26 @@ Result<sim::PassTime> pass_time_of(const profile::PrefillSweep& prefill, const p
         auto measured = profile::DecodeInterpolator::make(decode);
         if (!measured) return tl::unexpected{measured.error()};
         time.decode = table_of(*measured, base);
+    }
+    return time;
+}
+
+sim::PassTime typical_pass_time(Seconds single) {
+    constexpr double some_tokens = 1e6;
+    const sim::AffineTime usual;
+    const double factor = single / usual.base;
+    sim::PassTime time{{single, factor * usual.per_prefill_token, Seconds{0.0}, Seconds{0.0}}, {}, {}};
+    double requests = 1.0;
+    Seconds added{0.0};
+    const auto add_row = [&] {
+        time.decode.rows.push_back(
+            {requests, {{{0.0, added}, {some_tokens, added + some_tokens * factor * usual.per_kv_token}}}});
+    };
+    add_row();
+    for (const model::CurvePrior::Normal& cost : model::measured_prior.doubling_cost) {
+        requests *= 2.0;
+        added += std::exp(cost.mean) * single;
+        add_row();
     }
     return time;
 }

@@ -13,4 +13,8 @@ namespace dynaplan::trial {
 // cannot be interpolated.
 Result<sim::PassTime> pass_time_of(const profile::PrefillSweep&, const profile::DecodeSweep&);
 
+// Each doubling of the batch costs what it does on the median engine that was measured on real GPUs. `single`
+// is the time of a pass of one request. Tokens cost the same shares of it as on an 8B model on one large GPU.
+sim::PassTime typical_pass_time(Seconds single = sim::AffineTime{}.base);
+
 }  // namespace dynaplan::trial

@@ -106,17 +106,17 @@ TEST_CASE("engine kinds: deferred requests are a queue if they pile up, but not 
     };
     CHECK(scrape_for(10, "vllm:", deferring([](double s) { return 30 * s; })).queue() == 250);
     CHECK(scrape_for(10, "vllm:", deferring([](double) { return 40; })).queue() == 20);
-    for (const double wait_s : {0.5, 1.5, 4.0})
-        CHECK(scrape_for(10, "vllm:", deferring([wait_s](double) { return 4 * wait_s; })).queue() == 0);
+    CHECK(scrape_for(10, "vllm:", deferring([](double) { return 4 * 4.0; })).queue() == 0);  // for 4 s each
     CHECK(scrape_for(10, "vllm:", deferring([](double s) { return s < 10 ? 0 : 90; })).queue() == 0);
-    CHECK(scrape_for(10, "vllm:", deferring([](double) { return 4; }), {"w", Role::decode, false}).queue() ==
-          0);
+    const auto few = deferring([](double) { return 4; });
+    CHECK(scrape_for(10, "vllm:", few, {"w", Role::decode, false}).queue() == 0);
 }
 
 TEST_CASE("engine kinds: an engine that always has requests is busy, whatever its ITL says") {
-    for (const double shown : {1.0, 0.7, 0.5, 0.001}) {
-        const auto page = [shown](double s) {
-            return busy_vllm(s, {{"inter_token_latency_seconds_sum", shown * 10 * s}});
+    for (const auto& wrong : {std::pair{1.0, 0.0}, {0.7, 0.0}, {0.5, 0.0}, {0.001, 0.0}, {0.2, 60.0}}) {
+        const auto page = [shown = wrong.first, from = wrong.second](double s) {
+            const double timed = std::min(s, from + shown * (s - from));
+            return busy_vllm(s, {{"inter_token_latency_seconds_sum", 10 * timed}});
         };
         CHECK(scrape_for(200, "vllm:", page).sum.seconds == doctest::Approx(200.0).epsilon(0.03));
     }

@@ -307,6 +307,32 @@ TEST_CASE("engine reader: requests that vLLM has just deferred are not a queue, 
     CHECK(read(vllm_page(2, 0, 6) + deferred).reports.at(0).totals.value_or(PassTotals{}).running == 6.0);
 }
 
+TEST_CASE("engine reader: deferred requests that pile up beside an idle engine are not its queue") {
+    EachSecond read;
+    const auto queue_with = [&read](double second, double running, double deferred) {
+        const std::string page =
+            vllm_page(second, running, deferred) +
+            series_line("vllm:num_requests_waiting_by_reason", R"(engine="0",reason="deferred")", deferred);
+        return read(page).reports.at(0).fpm.pass.queued.num_prefill_requests;
+    };
+    read(vllm_page(1));
+    queue_with(2, 0, 200);
+    CHECK(queue_with(2, 0, 200) > 100);  // as on an engine that hangs
+    CHECK(queue_with(2, 0, 210) == 0);
+    CHECK(queue_with(3, 10, 220) == 0);
+    queue_with(4, 10, 0);
+    queue_with(5, 10, 200);
+    CHECK(queue_with(6, 10, 210) > 100);
+}
+
+TEST_CASE("engine reader: more prompt tokens than the cache could hold are no cache hits") {
+    EachSecond read;
+    read(vllm_page(1));
+    const std::string more = series_line("vllm:prompt_tokens_total", R"(engine="0")", 1e9);
+    const std::string page = renamed(vllm_page(2), "vllm:prompt_tokens_total", "vllm:other_total") + more;
+    CHECK(read(page).reports.at(0).totals.value_or(PassTotals{.cached_tokens = 1e9}).cached_tokens < 1e5);
+}
+
 TEST_CASE("engine reader: a configured KV size overrides the page") {
     engines::EngineReaderOptions options{"w"};
     options.capabilities.decode.max_kv_tokens = 8000;

@@ -154,6 +154,19 @@ TEST_CASE_FIXTURE(SteadyRole, "safety limits: the explanation has the proposal, 
     CHECK(read.proposed == Replicas{40});
 }
 
+TEST_CASE_FIXTURE(SteadyRole, "advice: it states what the load fills at both ends of a wide range") {
+    const auto advice = [this] { return conclusion_of(Role::decode, report, {true, now}); };
+    const std::string sure = advice();
+    why.engine_rps = 10.0;
+    stages.capacity.rps_min = 5.0;
+    stages.capacity.rps_max = 16.0;
+    CHECK(advice() == sure + " The capacity is extrapolated, so the load fills between 1.25 and 4 replicas.");
+    CHECK(conclusion() == sure.c_str());
+    stages.capacity.rps_min = 9.0;
+    stages.capacity.rps_max = 11.0;
+    CHECK(advice() == sure);
+}
+
 TEST_CASE_FIXTURE(SteadyRole, "margins: a decision without a tuning names its margin and its gain") {
     stages.demand.margin = 1.5;
     CHECK(text() == Contains("with a margin of 1.5. Capacity"));

@@ -82,6 +82,20 @@ TEST_CASE("pass curve: a new speed also moves the batches that have not run sinc
     }
 }
 
+TEST_CASE("pass curve: the range includes the earlier speed for some minutes") {
+    for (const double factor : {0.5, 2.0}) {
+        const auto changed = [factor](double batch) { return factor * straight(batch); };
+        CurveEstimator estimator;
+        run(estimator, straight, 8, 64, 400);
+        for (const int intervals : {1, 1, 4}) {
+            run(estimator, changed, 30, 34, intervals);
+            CHECK(width_at(estimator, 32.0) > 1.8);
+        }
+        run(estimator, changed, 30, 34, 40);
+        CHECK(width_at(estimator, 32.0) < 1.15);
+    }
+}
+
 TEST_CASE("pass curve: it tells the time of prompts from that of the batch") {
     CurveEstimator estimator;
     for (int i = 0; i < 100; ++i) {

@@ -57,4 +57,16 @@ TEST_CASE("measured engine: a sweep of one kind leaves the other as it was") {
     CHECK(none->of({.prefill_tokens = 1000}) == sim::PassTime{}.of({.prefill_tokens = 1000}));
 }
 
+TEST_CASE("typical pass time: each further request costs less than the one before") {
+    const sim::PassTime time = typical_pass_time(Millis{10.0});
+    const auto ms_at = [&](std::int64_t requests) { return Millis{time.of({0, requests, 0})}.count(); };
+    CHECK(sim::problems(time).empty());
+    CHECK(ms_at(1) == doctest::Approx(10.0));
+    for (std::int64_t n = 4; n <= 256; n *= 2) {
+        CHECK(ms_at(2 * n) > ms_at(n));
+        CHECK(ms_at(2 * n) - ms_at(n) < 2.0 * (ms_at(n) - ms_at(n / 2)));
+    }
+    CHECK(time.of({0, 8, 80'000}) > time.of({0, 8, 8'000}));
+}
+
 }  // namespace measured_engine_test

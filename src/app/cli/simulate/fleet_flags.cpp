@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "core/text.hpp"
+#include "trial/measured_engine.hpp"
 
 namespace dynaplan::app {
 
@@ -60,9 +61,13 @@ Result<FleetOptions> FleetFlags::options() const {
     constexpr double micro = 1e-6;
     FleetOptions o = said_;
     o.fleet.scrape_interval = Seconds{scrape_interval_s_};
-    if (!pass_time_.empty()) {
-        o.pass_time = sim::AffineTime{Seconds{pass_time_[0] / 1000.0}, Seconds{pass_time_[1] * micro},
-                                      Seconds{pass_time_[2] * micro}, Seconds{pass_time_[3] * micro}};
+    if (pass_time_.size() == 1 && pass_time_[0] > 0.0) {
+        o.pass_time = trial::typical_pass_time(Millis{pass_time_[0]});
+    } else if (pass_time_.size() == 4) {
+        o.pass_time.emplace().affine = {Seconds{pass_time_[0] / 1000.0}, Seconds{pass_time_[1] * micro},
+                                        Seconds{pass_time_[2] * micro}, Seconds{pass_time_[3] * micro}};
+    } else if (!pass_time_.empty()) {
+        return failure("--pass-time: give one number above 0 for a curve, or four for a straight line");
     }
     if (!first_passes_.empty()) {
         o.role.engine.warmup_passes = static_cast<std::int64_t>(first_passes_[0]);

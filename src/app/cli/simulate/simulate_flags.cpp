@@ -79,11 +79,11 @@ void FleetFlags::add_to(CLI::App& simulate) {
         ->type_name("DIR");
     simulate
         .add_option("--pass-time", pass_time_,
-                    "Pass time: fixed ms, then microseconds per prompt token, decode request and context "
-                    "token (default: 6,29,20,0.1)")
-        ->type_name("PASS,PROMPT,DECODE,CONTEXT")
+                    "Milliseconds of a pass of one request (default: 6). For a straight line, add the "
+                    "microseconds per prompt token, decode request and context token")
+        ->type_name("PASS[,PROMPT,DECODE,CONTEXT]")
         ->delimiter(',')
-        ->expected(4)
+        ->allow_extra_args(false)
         ->check(CLI::Range(0.0, 1e6))
         ->group(help_group_advanced);
     add_between(simulate, "--ttft-overhead", said_.ttft_overhead_ms,

@@ -159,12 +159,12 @@ private:
         const auto profile = from_.setting("profile_results_dir", configured);
         // A profile is a better measurement than the mean latencies of a history.
         const bool recorded_first = recorded.from == "journal";
-        const auto speed =
-            choose<EngineSpeed>(name + ".engine", "--engine-trace, --from, --engine or --pass-time",
-                                {{given, InputOrigin::flag},
-                                 recorded_first ? recorded : profile,
-                                 recorded_first ? profile : recorded,
-                                 {EngineSpeed{"default engines (8B model on one large GPU)"}}});
+        const auto speed = choose<EngineSpeed>(
+            name + ".engine", "--engine-trace, --from, --engine or --pass-time",
+            {{given, InputOrigin::flag},
+             recorded_first ? recorded : profile,
+             recorded_first ? profile : recorded,
+             {EngineSpeed{"default engines (8B model on one large GPU)", trial::typical_pass_time()}}});
         r.engine.pass_time = speed.time;
         show_fit(role, speed);
         const auto traced_ranks =
@@ -262,7 +262,7 @@ private:
 }  // namespace
 
 Result<std::optional<EngineSpeed>> speed_of_flags(const FleetOptions& o, Mode mode, Remarks& remarks) {
-    if (o.pass_time) return EngineSpeed{"engines with the given pass time", {*o.pass_time, {}, {}}};
+    if (o.pass_time) return EngineSpeed{"engines with the given pass time", *o.pass_time};
     if (o.profile) {
         const LoadedProfile loaded = load_profile(*o.profile);
         if (!loaded.problems.empty())

@@ -23,7 +23,7 @@ struct FleetOptions {
     std::optional<double> accept_length;
     std::optional<double> ttft_overhead_ms;
     std::optional<std::string> profile;             // whose pass times the engines have
-    std::optional<sim::AffineTime> pass_time;       // without a profile
+    std::optional<sim::PassTime> pass_time;         // without a profile
     std::vector<std::string> engine_traces;         // FPM traces whose pass times the engines have
     std::vector<std::string> pools;                 // the values of --pool
     PerRole<std::optional<std::int64_t>> replicas;  // at the start

@@ -53,6 +53,7 @@ private:
         }
     }
     void adapt(CapacityStage& capacity) const {
+        if (!change_.new_unit) capacity.scale(change_.load_factor);
         if (change_.forgets) capacity.budget() = {};
     }
     void adapt(PrefixCacheWatch& cache) const {

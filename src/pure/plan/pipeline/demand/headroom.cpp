@@ -28,6 +28,7 @@ Capacity initial_capacity(const Cost& cost, std::optional<double> swing, const P
     if (!cost.known) return c;
     c.unreachable = cost.ttft_unreachable() || cost.itl_unreachable();
     c.guessed = cost.guessed;
+    c.unsettled = cost.unsettled;
     c.most = cost.most_capacity;
     c.late_share = allowed_misses(config.ttft_percentile, config);
     // Paced clients swing far less than random arrivals would, and need less headroom.

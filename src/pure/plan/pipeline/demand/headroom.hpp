@@ -20,6 +20,7 @@ struct Capacity {
     double carried = 0.0;               // the highest load that an engine has been seen to serve in time
     double most = 1.0;                  // the upper end of the capacity's range, over the likely capacity
     bool unreachable = false;
+    bool unsettled = false;            // the engines' speed has just changed
     bool guessed = false;              // no pass that was seen supports it
     std::optional<double> attainment;  // estimated
 

@@ -21,6 +21,10 @@ public:
     double measure(const Work&, double decode_passes, const Demand&, const RoleTick&);
     [[nodiscard]] Capacity run(const Demand&, const Cost&, double usable_share, const RoleTick&,
                                const PlannerConfig&) const;
+    // The same work has become a load that is `factor` times as high.
+    void scale(double factor) {
+        for (double* load : {&carrying_, &carried_}) *load = std::min(1.0, *load * factor);
+    }
     [[nodiscard]] LossBudget& budget() { return budget_; }
 
     template <class Archive>

@@ -43,8 +43,9 @@ Limited limit_role(const Held& held, std::optional<Replicas> at_once, std::optio
     // A capacity that is still unsure gets one doubling, which shows whether the guess was right.
     const Replicas doubled =
         std::max({tick.desired(), most_on_a_guess(tick.ready) + tick.unavailable, Replicas{2}});
-    const Replicas step = std::min(step_range(known, config).second,
-                                   facts.capacity.is_unsure() ? doubled : Replicas{INT64_MAX});
+    const Replicas step =
+        std::min(step_range(known, config).second,
+                 facts.capacity.is_unsure() || facts.capacity.unsettled ? doubled : Replicas{INT64_MAX});
     const Replicas highest = std::max(step, at_once ? *at_once + tick.unavailable : Replicas{0});
     clamp_to(out, std::clamp(out.result.replicas, lowest, highest), ClampStage::step, Reason::step_capped);
     // More replicas than desired may be ready, such as those of another leader. A role that is behind keeps

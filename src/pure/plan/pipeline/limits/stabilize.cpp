@@ -9,7 +9,6 @@ namespace dynaplan::plan::pipeline {
 namespace {
 
 constexpr double readings_per_window = 2.5;  // intervals; any such time holds 2 whole readings
-constexpr double untried_load = 0.2;         // of a replica; the stated capacity can be too high by this much
 constexpr Seconds minute{60.0};
 
 // The count that is safe to scale down to now. Without evidence it is the current count.
@@ -56,14 +55,13 @@ Replicas enough_for_hits(const Facts& facts, const EnoughWith& enough_with) {
     return Replicas{count};
 }
 
-// A very wide range comes from passes that hardly grow with the batch. That may be a floor, which ends at any
-// batch, so the step is then a share of what has been carried.
-double next_load_to_try(const Capacity& capacity) {
-    constexpr double very_wide_factor = 2.5;
-    constexpr double step_share = 0.4;
+// Passes may get steeper at any batch that has not been seen, as at the end of a floor.
+// A role that is nearly idle as a whole is far from such batches.
+double next_load_to_try(const Capacity& capacity, double load) {
+    constexpr double step = 0.2;  // of a replica, or of what it has carried while the range is wide
     constexpr double least_step = 0.05;
-    const double step = capacity.most > very_wide_factor ? step_share * capacity.carried : untried_load;
-    return capacity.carried + std::clamp(step, least_step, untried_load);
+    const bool is_careful = capacity.is_unsure() && load > step;
+    return capacity.carried + (is_careful ? std::max(least_step, step * capacity.carried) : step);
 }
 
 Seconds window_of(const Demand& demand, const PlannerConfig& config) {
@@ -155,7 +153,7 @@ Stabilized StabilizeStage::run(const Recommendation& recommended, const Facts& f
     Replicas by_rate = from - Replicas{std::max<std::int64_t>(1, removable)};
     by_rate = std::min(by_rate, without_spare.value_or(by_rate));  // spare replicas have had their time
     // A step into loads that no replica has carried gets a minute to show how they do.
-    const Replicas tried = tick.replicas_for(demand.load / next_load_to_try(capacity));
+    const Replicas tried = tick.replicas_for(demand.load / next_load_to_try(capacity, demand.load));
     Replicas unpaced = out.replicas;
     if (demand.measured && tried > std::max(by_rate, out.replicas)) {
         by_rate = from > tick.counted_replicas ? tick.counted_replicas : std::min(tried, from - Replicas{1});

@@ -134,6 +134,7 @@ Repricing Cost::repriced_from(const Cost& before, const Work& mix, double mean_b
 void Cost::update_decode(const model::CurveEstimator& curve, const Work& mix, double pass) {
     constexpr double unsure_factor = 1.2;  // from the fast to the slow end of a range
     times = curve.likely();
+    unsettled = curve.is_unsettled();
     const model::TimeRange<double> idle = curve.seconds({0.0, 0.0, 1.0, ratio(mix.kv, mix.decodes)});
     // Engines that have only been seen full must not make the target look unreachable. Once the batches have
     // halved, the gain shows whether it is.

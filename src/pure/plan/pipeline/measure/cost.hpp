@@ -89,6 +89,7 @@ struct Cost {
     double followers_s = 0.0;   // prompts that arrive before a first token add this to an ITL at a load of 1
     double least_capacity = 1.0;  // over the likely one, like the next
     double most_capacity = 1.0;
+    bool unsettled = false;  // the recent load was measured at several speeds
 
     // Derives all members from the recent work `mix`. `hit_rate` is the prefix cache hit rate of a traffic
     // reading.
@@ -127,7 +128,7 @@ struct Cost {
           per_waiting, prompt_tokens, computed_share, decode_passes, batch, bottleneck);
         a.added(prompt_s, elsewhere, slowdown, share, bends, spared_share, imbalance, averaged);
         a.added(pace, seen_batch, gone, gone, gone, own_passes, followers_s, guessed);
-        a.added(times, least_capacity, most_capacity);
+        a.added(times, least_capacity, most_capacity, unsettled);
         if constexpr (Archive::reading) {
             if (bottleneck > Bottleneck::kv_cache) a.fail();
         }

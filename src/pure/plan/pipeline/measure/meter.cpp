@@ -255,7 +255,9 @@ void Meter::reprice(const Cost& before, const Work& work) {
     constexpr double least_change = 0.02;
     repriced_ = cost_.repriced_from(before, mix_, ratio(work.decodes, work.passes));
     relearned_ *= cost_.relearned_from(before, mix_);
-    if (std::abs(relearned_ - 1.0) >= least_change) repriced_.factor *= std::exchange(relearned_, 1.0);
+    // A learned limit takes over what a batch limit has changed, and must not take this for a part of it.
+    if (std::abs(relearned_ - 1.0) >= least_change && !repriced_.by_batch_limit)
+        repriced_.factor *= std::exchange(relearned_, 1.0);
 }
 
 void Meter::copy_slowdown(EngineIndex index) {
@@ -293,6 +295,7 @@ void Meter::close_engines(const Work& work) {
     in_flight_.close(work, cost_, clients, std::max(known_cap, lowest_peak));
     if (slowdowns.empty()) return;
     ceiling_.observe(work, static_cast<double>(slowdowns.size()), blocked);
+    if (pools_.empty()) cliff_.observe(work, std::ssize(slowdowns));  // each pool would have its own
     const double even = arrivals / static_cast<double>(slowdowns.size());
     // The lower quartile stays with one GPU type while the mix of types varies.
     const double typical = nth_smallest(slowdowns, slowdowns.size() / 4);
@@ -380,6 +383,7 @@ void Meter::update_cost() {
         if (!e.working) continue;
         EngineTraits& own = traits.emplace_back();
         own.limits = e.batch.limits(cards_hold ? e.card : known_limits(e));
+        own.limits.sequences = cliff_.limit(own.limits.sequences);
         pass_tokens_ = std::max(pass_tokens_, e.pass_tokens);
         own.limits.pass_tokens = cost_.limits.pass_tokens;
         pass_prompts = std::max(pass_prompts, own.limits.pass_prompts);

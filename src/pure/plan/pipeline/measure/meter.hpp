@@ -9,6 +9,7 @@
 #include "plan/engine_survey.hpp"
 #include "plan/pipeline/measure/batch_limits.hpp"
 #include "plan/pipeline/measure/ceiling_proof.hpp"
+#include "plan/pipeline/measure/cliff.hpp"
 #include "plan/pipeline/measure/in_flight.hpp"
 #include "plan/pipeline/measure/largest_batch.hpp"
 #include "plan/pipeline/measure/late_reports.hpp"
@@ -126,7 +127,7 @@ public:
         a.added(in_flight_, expiry_s_, gone, slots_, shared_kv_, context_, pass_tokens_, batch_,
                 largest_batch_.size, pools_, largest_batch_.in_period, largest_batch_.period_age_s, prompts_,
                 late_, teacher_.slowdown, teacher_.watched_s, admitted_, handed_over_, assumed_passes_,
-                curve_, relearned_, ceiling_, typical_);
+                curve_, relearned_, ceiling_, typical_, cliff_);
         if constexpr (Archive::reading) {
             for (std::uint32_t i = 0; i < engines_.size(); ++i) copy_slowdown(EngineIndex{i});
         }
@@ -212,8 +213,8 @@ private:
     void copy_slowdown(EngineIndex);
     [[nodiscard]] EngineLimits known_limits(const Engine&) const;
     [[nodiscard]] std::optional<EngineCapacity> capacity_of(const Engine&, const model::PassModel&,
-                                                            const model::CurveEstimator&,
-                                                            double factor) const;
+                                                            const model::CurveEstimator&, double factor,
+                                                            const Work& mix) const;
 
     void update_sharing(const Work& mix);
     void reprice(const Cost& before, const Work&);
@@ -240,6 +241,7 @@ private:
     InFlight in_flight_;
     SlotLimit slots_;  // of the engines without a pool
     CeilingProof ceiling_;
+    Cliff cliff_;
     PoolSpeeds pools_;
     double shared_kv_ = 0.0;  // tokens of each request's `context_` that the cache holds once
     double context_ = 0.0;

@@ -41,30 +41,37 @@ void Meter::survey(EngineIndex index, EngineSurvey& out) const {
         return fit.ready() ? std::optional{Seconds{factor * fit(shape)}} : std::nullopt;
     };
     constexpr double passes_per_sample = 25.0;
-    const auto curve = model::CurveEstimator::of(own.samples(), passes_per_sample);
+    // After the role's speed has changed, the samples are of two speeds.
+    constexpr double renewed_s = 3600.0;
+    const double pace = ratio(e.modelled, typical_, 1.0);
+    const bool is_typical = e.slowdown == 1.0 && std::max(pace, 1.0 / pace) < same_load_factor;
+    const bool as_role = curve_.seconds_at_this_speed() < renewed_s && is_typical;
+    const auto curve = as_role ? curve_ : model::CurveEstimator::of(own.samples(), passes_per_sample);
+    const double slower = as_role ? of_pool : factor;
     out.pass_range = [curve,
-                      factor](const model::PassShape& shape) -> std::optional<model::TimeRange<double>> {
+                      slower](const model::PassShape& shape) -> std::optional<model::TimeRange<double>> {
         if (!curve.ready() || shape.batch <= 0.0) return std::nullopt;
         const model::TimeRange<double> time = curve.seconds(shape);
-        return model::TimeRange{factor * time.fast, factor * time.likely, factor * time.slow};
+        return model::TimeRange<double>{slower * time.fast, slower * time.likely, slower * time.slow};
     };
-    if (e.working) out.capacity = capacity_of(e, own, curve, factor);
+    if (e.working) out.capacity = capacity_of(e, own, curve, slower, as_role ? mix_ : as_run_by(own, mix_));
 }
 
 // The role's model would not do: it takes the larger batches of a slow engine for the cause of its long
 // passes.
 std::optional<EngineCapacity> Meter::capacity_of(const Engine& e, const model::PassModel& own,
-                                                 const model::CurveEstimator& curve, double factor) const {
+                                                 const model::CurveEstimator& curve, double factor,
+                                                 const Work& mix) const {
     const bool lacks_prompts = cost_.kind != EngineKind::decode && !own.with_prefill().ready();
     if (!cost_.known || lacks_prompts || !counts_requests()) return std::nullopt;
     Cost cost = cost_;
     const EngineLimits limits = e.batch.limits(known_limits(e));
-    cost.limits.sequences = limits.sequences;
+    cost.limits.sequences = cliff_.limit(limits.sequences);
     cost.limits.kv_tokens = limits.kv_tokens;
     cost.pace = cost.slowdown = factor;
     cost.share = 1.0;
     cost.planned = cost.configured;
-    cost.update(own, curve, as_run_by(own, mix_), cost_.configured, hit_rate_);
+    cost.update(own, curve, mix, cost_.configured, hit_rate_);
     if (!cost.known) return std::nullopt;
     if (cost.itl_unreachable()) return EngineCapacity{.bottleneck = Bottleneck::itl};
     if (cost.ttft_unreachable()) return EngineCapacity{.bottleneck = Bottleneck::ttft};
